@@ -173,7 +173,7 @@ class Together(Year):
 
     def restore_volume(self, app: str) -> None:
         self.check(f'{app} is restored', self.site.shell, 'olga',
-                   f'synod volume restore {app} {app.replace("/", "_")}.tar')
+                   f'synod volume restore {app} {app.replace("/", "_")}.tar --yes')
 
     def loses_a_machine(self) -> None:
         """That of PostgreSQL."""
@@ -213,7 +213,7 @@ class Together(Year):
         self.nodes[:] = [desk]
         self.give_certificate(desk)
         self.prepare_agent(desk, '--resources=cpus:4')  # room for the work of three
-        synod(desk, 'cluster', 'restore', '/root/cluster.backup', '--auth', self.auth, within=60)
+        synod(desk, 'cluster', 'restore', '/root/cluster.backup', '--auth', self.auth, '--yes', within=60)
         synod(desk, 'node', 'set', '--all-returned', within=60)
         self.configure(desk)
         eventually(lambda: self.site.shell('pia', 'synod stop pay/ledger'))

@@ -195,7 +195,7 @@ class Adoption:
         self.c.run('cluster', 'backup', file)
         new = Cluster(self.c.synod)
         try:
-            new.run('cluster', 'restore', file, f'--base-port={new.base_port}',
+            new.run('cluster', 'restore', file, '--yes', f'--base-port={new.base_port}',
                     f'--auth=file://{self.c.directory}{"/tls" * self.secure}/registry')
             wait_for('the advice', lambda: f'release --force {NAME}' in new.run('status').stdout, interval=0.3)
             out = new.run('ensemble', 'release', '--timeout=3s', NAME, check=False)

@@ -102,7 +102,7 @@ def a_lost_replica_replaces_no_other(rig, survivor):
 def replicas_of_one_volume_stay_together(rig):
     """The command is repeated with the flags that its refusal names."""
     inside(rig, 'news/trio.3', 'touch /v/trio/later')
-    refusal = rig.synod('backups restore news/trio', code=1, timeout=300)
+    refusal = rig.synod('backups restore news/trio', code=2, timeout=300)
     rig.synod('backups restore news/trio ' + re.search(r'pass (.*) to proceed', refusal)[1], timeout=300)
     demand('later' in inside(rig, 'news/trio.3', 'ls /v/trio'), f'the advice has cost an intact replica: {refusal}')
     nodes = nodes_of(rig, 'news/trio')

@@ -74,14 +74,14 @@ def they_leave_a_removed_node(rig):
     rig[2].lose_power()
     eventually(lambda: rig.synod('node remove h2 --lose-data'), 120)
     is_refused(rig, 'shop/sum@job', 'Restore both', 'ann')
-    print(rig.synod('backups restore shop', user='ann', timeout=300))
+    print(rig.synod('backups restore shop --yes', user='ann', timeout=300))
     run(rig, 'shop.sum')
     found = runs_in(rig[3], 'data', 'sums')
     demand(found[0] == found[1] > 1, found)
 
 
 def a_job_alone_leaves_a_removed_node(rig):
-    print(rig.synod('backups restore wiki', timeout=300))
+    print(rig.synod('backups restore wiki --yes', timeout=300))
     run(rig, 'wiki.count')
     demand([2] in [runs_in(rig[number], 'counts') for number in (1, 3)], 'its first run is lost')
 

@@ -56,7 +56,7 @@ def new_sharers_fit_their_quota(rig, access):
 
 
 def one_sharer_keeps_no_other_stopped(rig):
-    """Apps with znodes are stopped and started one after the other, and the second cannot start."""
+    """The second of them could not start again."""
     rig.synod('acl limit /wiki host_paths=/srv/other')
     print(rig.laptop.attempt('synod backups restore wiki --yes', timeout=120))
     for name in 'wiki/a', 'wiki/c':

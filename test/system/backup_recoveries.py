@@ -43,20 +43,17 @@ def keeps_running(rig, app, command, reason='could not start again'):
 
 
 def a_cordon_during_the_upload_stops_nothing(rig):
-    """The import runs tar once it has begun."""
-    rig.laptop.write('/srv/bin/tar', '#!/bin/sh -e\nsynod drain h2 --keep >&2\nexec /bin/tar "$@"\n')
-    keeps_running(rig, 'wiki/db', 'chmod +x /srv/bin/tar; PATH=/srv/bin:$PATH synod volume import pages /srv/bin '
-                                  '--yes --timeout 5s', 'accepts no tasks')
+    """The import runs gzip once it has begun."""
+    rig.laptop.write('/srv/bin/gzip', '#!/bin/sh -e\nsynod drain h2 --keep >&2\nexec /bin/gzip "$@"\n')
+    keeps_running(rig, 'wiki/db', 'chmod +x /srv/bin/gzip; tar czf bin.tgz -C /srv bin; PATH=/srv/bin:$PATH '
+                                  'synod volume import pages bin.tgz --yes --timeout 5s', 'accepts no tasks')
 
 
-def a_cordon_during_a_restore_is_reported(rig):
-    """The app has znodes, so the command itself has stopped it when the volume is read."""
+def a_cordon_during_a_restore_stops_nothing(rig):
     rig.laptop.write('/srv/bin/restic', '#!/bin/sh -e\ncase "$*" in *dump*.[0-9]) synod drain h2 --keep >&2 ;; esac\n'
                                         'exec /usr/bin/restic "$@"\n')
-    with uncordoned_afterwards(rig):
-        out = rig.laptop.attempt(f'cd; chmod +x /srv/bin/restic; rm /srv/bin/tar; PATH=/srv/bin:$PATH '
-                                 f'synod backups restore {DIRECT} wiki/db --yes', timeout=200)
-    demand(out.returncode == 1 and 'cannot start' in out.stderr and 'drain --off h2' in out.stderr, out)
+    keeps_running(rig, 'wiki/db', f'chmod +x /srv/bin/restic; rm -f /srv/bin/gzip; PATH=/srv/bin:$PATH '
+                                  f'synod backups restore {DIRECT} wiki/db --yes', 'accepts no tasks')
 
 
 def a_stopped_app_is_restored_on_a_cordoned_node(rig):
@@ -76,19 +73,14 @@ def a_reader_leaves_a_running_writer_alone(rig, command):
     demand('shop/db' in printed and 'later' not in inside(rig, 'shop/report', 'ls /v/charts'), printed)
 
 
-def the_data_of_a_stopped_writer_comes_back(rig, command, user):
-    """Release 0.7.0 replaces it too."""
+def a_reader_leaves_a_stopped_writer_alone(rig, command, user):
     inside(rig, 'shop/db', 'touch /v/orders/later')
     rig.synod('stop shop/db')
     try:
-        printed = rig.synod(f'{command} --yes 2>&1', user=user, timeout=200)
+        rig.synod(f'{command} --yes', user=user, timeout=200)
     finally:
         rig.synod('start shop/db')
-    demand('later' not in inside(rig, 'shop/report', 'ls /v/orders'), 'it has not gone back')
-    way_back = re.search(r'shop/db.*\n?.*o go back: (.*)', printed)
-    demand(way_back, printed)
-    rig.laptop.shell(f'cd; {way_back[1]}', user, timeout=200)
-    demand('later' in inside(rig, 'shop/db', 'ls /v/orders'), 'its data is lost')
+    demand('later' in inside(rig, 'shop/db', 'ls /v/orders'), 'its data is replaced')
 
 
 def a_reader_takes_no_writer_to_another_node(rig):
@@ -313,8 +305,8 @@ def test(rig, check):
         check(f'{command[:15]} of a reader leaves a running writer alone', a_reader_leaves_a_running_writer_alone,
               rig, command)
     for command, user in ('volume restore shop/report report.tar', 'root'), ('backups restore shop/report', 'ann'):
-        check(f'{command[:15]} keeps the data of a stopped writer', the_data_of_a_stopped_writer_comes_back, rig,
-              command, user)
+        check(f'{command[:15]} of a reader leaves a stopped writer alone', a_reader_leaves_a_stopped_writer_alone,
+              rig, command, user)
     check('a reader takes no writer to another node', a_reader_takes_no_writer_to_another_node, rig)
     for app, words in (('shop/db', 'backups restore shop/db'), ('wiki/db', 'backups restore wiki/db'),
                        ('wiki/db', 'volume restore wiki/db wiki.tar --timeout 5s'),
@@ -322,7 +314,7 @@ def test(rig, check):
         check(f'{words} stops nothing on a cordoned node', keeps_running, rig, app,
               f'synod drain h2 --keep; synod {words} --yes')
     check('a cordon during the upload stops nothing', a_cordon_during_the_upload_stops_nothing, rig)
-    check('a cordon during a restore is reported', a_cordon_during_a_restore_is_reported, rig)
+    check('a cordon during a restore stops nothing', a_cordon_during_a_restore_stops_nothing, rig)
     check('a stopped app is restored on a cordoned node', a_stopped_app_is_restored_on_a_cordoned_node, rig)
     rig[3].lose_power()
     eventually(lambda: demand('unavailable' in rig.synod('volume ls tail/app'), 'h3 is still there'), 120)

@@ -73,7 +73,7 @@ def a_file_loads_its_dumps(rig, access):
     write(rig, 'later')
     printed = rig.synod(f'backups download {access} shop/site/db f; synod volume restore shop/site/db f --yes')
     demand(inside(rig, 'db', 'cat /data/db') == inside(rig, 'index', 'cat /data/index') == 'first', printed)
-    demand('no znodes' in printed and 'zone also writes' in printed, printed)
+    demand('no znodes' in printed and 'zone.1 also writes' in printed, printed)
     write(rig, 'newer')
     rig.synod('volume backup shop/site/db live --live; synod volume restore shop/site/db live --yes')
     demand(inside(rig, 'db', 'cat /data/db') == 'newer', 'an old dump was loaded')

@@ -110,7 +110,9 @@ def of_synod_up(synod: str) -> None:
                 refused = new.run('cluster', 'restore', *words, check=False)
                 expect(f'restore {words}', f'{refused.returncode} {refused.stderr}', f'^[12] .*{told}')
             expect('data in the way', old.run('cluster', 'restore', files[1], password, check=False).stderr, 'holds')
-            new.run('cluster', 'restore', files[1], password, f'--base-port={new.base_port}')
+            plan = new.run('cluster', 'restore', files[1], password, check=False)
+            expect('its plan', f'{plan.returncode} {os.listdir(new.directory)} {plan.stdout}', r'^2 \[\] +create')
+            new.run('cluster', 'restore', files[1], password, f'--base-port={new.base_port}', '--yes')
             gets_the_secret(output)
             awaits_its_nodes(new)
             etcd = new.of_role('coordinator')[0]['etcd'].removeprefix('http://')
@@ -145,7 +147,7 @@ class Joined:
 
     def is_restored_from_one_file(self, file: str) -> None:
         began = time.monotonic()
-        self.on(3, 'cluster', 'restore', file, '--auth', self.auth)
+        self.on(3, 'cluster', 'restore', file, '--auth', self.auth, '--yes')
         gets_the_secret(self.output)
         print(f' the app runs again after {time.monotonic() - began:.0f} s', flush=True)
         self.on(3, 'down')

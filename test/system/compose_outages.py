@@ -96,12 +96,11 @@ def uploads_are_restored_with_the_cluster(rig):
     rig.discard(*rig.nodes)
     first = rig.boot(3)
     first.write('/root/restic.pw', 'word')
-    first.shell(f'synod backups restore-cluster {repository}', timeout=240)
+    first.shell(f'synod backups restore-cluster {repository} --yes', timeout=240)
     first.shell('synod node set --all-returned --master /var/lib/synod/master/master.sock', timeout=120)
-    first.shell(f'synod backups restore {repository} --master /var/lib/synod/master/master.sock', timeout=240)
     rig.log_in(through=3)
     project.user = 'root'
-    project.sees('web', 'md5sum </www/large', wanted, 90)
+    project.sees('web', 'md5sum </www/large', wanted, 180)
     project.sees('db', 'cat /data/rows', 'orders')
     eventually(lambda: project.shell('synod exec shop/file -- sh -c "ls /own"'), 60)
 

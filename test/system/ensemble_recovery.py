@@ -114,7 +114,7 @@ def the_cluster_is_restored(old, acknowledged):
     new = Cluster(old.synod)
     try:
         new.run('cluster', 'restore', old.directory + '/backup', f'--auth=file://{old.directory}/registry',
-                f'--base-port={new.base_port}')
+                f'--base-port={new.base_port}', '--yes')
         wait_for('the advice', lambda: f'delete --wipe --force {NAME}' in new.run('status').stdout, interval=0.3)
         new.run('restore', '--from', old.directory + '/znodes', '--to', new.directory + '/rescued')
         replace(new, new.directory + '/rescued', None, acknowledged, 1)

@@ -60,7 +60,7 @@ def nothing_survives(rig):
     demand_waiting(first, True)
     first.shell('cp /etc/synod/joined.super /root/')
     at_once(lambda node: node.shell('synod leave --now --lose-data'), rig.nodes)
-    first.shell(f'synod cluster restore /root/last.backup --auth file:///root/joined.super --ip {first.address}')
+    first.shell(f'synod cluster restore /root/last.backup --auth file:///root/joined.super --ip {first.address} --yes')
     eventually(lambda: rig.synod('secret ls | grep /shop/key'))
 
 
@@ -86,7 +86,7 @@ def alone_without_tls(rig):
     lose_state(node)
     demand_waiting(node, False)
     node.shell('synod leave --now --lose-data')
-    node.shell(f'synod cluster restore /root/last.backup --auth file:///root/joined.super --ip {node.address}')
+    node.shell(f'synod cluster restore /root/last.backup --auth file:///root/joined.super --ip {node.address} --yes')
     demand('kept' in has_tree(node, False), 'the backup is not restored')
     node.shell(f'{STOP}; rm -r /var/lib/synod/*/*; synod join --first {node.address}')
     demand('kept' not in has_tree(node, False), 'join --first has created no new cluster')

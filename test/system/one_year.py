@@ -163,7 +163,7 @@ class Year:
         synod(here, 'zk', 'reconfig', '--remove', number, '--auth', self.auth)
         self.at_desk('tls', 'revoke', str(lost))
         shows(here, r'volume\s+restore\s+shop/db.1\s+FILE', 'explain', 'shop/db', within=15)
-        self.at_desk('volume', 'restore', 'shop/db.1', '/root/db.tar')
+        self.at_desk('volume', 'restore', 'shop/db.1', '/root/db.tar', '--yes')
 
     def gets_a_new_machine(self) -> None:
         shutil.copy(self.new, f'{self.spare.root}/root/synod.deb')
@@ -178,9 +178,9 @@ class Year:
             host.lose_power()
         self.nodes = [self.desk]
         self.give_certificate(self.desk)
-        synod(self.desk, 'cluster', 'restore', '/root/cluster.backup', '--auth', self.auth, within=30)
+        synod(self.desk, 'cluster', 'restore', '/root/cluster.backup', '--auth', self.auth, '--yes', within=30)
         synod(self.desk, 'node', 'set', '--all-returned', within=60)
-        synod(self.desk, 'volume', 'restore', 'shop/db', '/root/db.tar', within=60)
+        synod(self.desk, 'volume', 'restore', 'shop/db', '/root/db.tar', '--yes', within=60)
 
     def end_witness(self) -> None:
         if self.story.witness is not None:

@@ -135,10 +135,10 @@ def the_backup_is_restored(shop: Shop) -> None:
     try:
         shop.directory = new.directory
         shop.run('cluster', 'restore', shop.scratch + '/backup', f'--auth=file://{old}/tls/registry',
-                 f'--base-port={new.base_port}', who='olga')
+                 f'--base-port={new.base_port}', '--yes', who='olga')
         shop.run('node', 'set', '--all-returned', who='olga')
         shop.start_ingress()
-        shop.run('volume', 'restore', 'shop/db', shop.scratch + '/db.tar', who='olga')
+        shop.run('volume', 'restore', 'shop/db', shop.scratch + '/db.tar', '--yes', who='olga')
         shop.all_serve()
         shop.canary_is_held()
         shop.run('promote', 'shop/web')

@@ -270,7 +270,7 @@ class ClusterBackups(Part):
         restored = Cluster(self.cluster.synod)
         try:
             restored.run('cluster', 'restore', self.FILE, f'--auth=file://{DIRECTORY}/registry',
-                         f'--base-port={BASE_PORT + 1000}')
+                         f'--base-port={BASE_PORT + 1000}', '--yes')
             for part in Znodes, Access, Keys:
                 part(restored).check(None)
             Part(restored).prints('inspect shop/web', 'exec sleep 602')

@@ -36,7 +36,7 @@ def play(nodes):
     backup = f'{nodes.directory}/during.backup'
     nodes.on(1, 'cluster', 'backup', backup, '--auth', f'file://{password}')
     nodes.power_off(1)
-    nodes.on(2, 'cluster', 'restore', backup, '--auth', f'file://{password}', '--ip', host)
+    nodes.on(2, 'cluster', 'restore', backup, '--auth', f'file://{password}', '--ip', host, '--yes')
     wait_for('the restored node to work', lambda: glob.glob(nodes.folder(2) + '/backups/*.backup'), 60, 0.2)
     nodes.await_control_plane(2, [2])
 

@@ -256,7 +256,8 @@ def restore(nodes):
     for number in (2, 3):
         nodes.environment[number]['SYNOD_DIR'] = nodes.folder(number) + '-new'
     out = nodes.on(
-        3, 'cluster', 'restore', backup, '--auth', f'file://{nodes.folder(1)}/super', '--ip', nodes.switch.address(3)
+        3, 'cluster', 'restore', backup, '--auth', f'file://{nodes.folder(1)}/super', '--ip', nodes.switch.address(3),
+        '--yes'
     )
     expect('its secrets', nodes.admin(3, 'secret', 'ls'), '/shop/key')
     nodes.on(

@@ -93,7 +93,7 @@ class Story:
     def restore(self):
         self.synod('down')
         self.leader = RESTORED
-        self.synod('cluster', 'restore', f'{self.m.directory}/cluster.backup',
+        self.synod('cluster', 'restore', f'{self.m.directory}/cluster.backup', '--yes',
                    '--auth', f'file://{self.m.folder(FIRST)}/super', '--ip', self.m.switch.address(RESTORED))
 
     def newer_volumes_are_awaited(self):

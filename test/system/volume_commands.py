@@ -27,7 +27,7 @@ class App:
         self.cluster, self.name = cluster, name
         self.file = os.path.join(cluster.directory, name.replace('/', '_') + '.tar')
         volume = volume or name
-        self.pattern = f'volumes/{volume}' if image else f'persistent/synod/{name.replace("/", "?")}*'
+        self.pattern = f'volumes/{volume}' if image else f'persistent/synod/{name.replace("/", "?")}*.data'
         persistent = {'containerPath': 'data', 'mode': 'RW', 'persistent': {'size': 16}}
         container = ({'docker': {'image': image, 'parameters': [{'key': 'volume', 'value': f'{volume}:/data'}]}}
                      if image else {'type': 'MESOS', 'volumes': [persistent]})
@@ -81,6 +81,8 @@ def is_saved_and_moved(app: App) -> None:
     expect('a backup', app.volume('backup', app.file), 'consistent, because the app was stopped')
     app.has_started(2)
 
+    for verb in 'backup', 'restore':
+        expect(f'synod {verb} APP', app.cluster.run(verb, app.name, check=False).stderr, f'volume {verb} {app.name} FILE')
     expect('a restore over data', app.volume('restore', app.file, code=2), 'pass --yes')
     with open(app.file, 'rb') as good, open(app.file + '.bad', 'wb') as bad:
         whole = bytearray(good.read())
@@ -122,7 +124,7 @@ def outlive_their_agent(cluster: Cluster, saved: list[App], image: str) -> None:
     expect('the list', cluster.run('volume', 'ls').stdout, r'cache\.1 +a3 +- +unavailable')
     expect('a backup of what is lost', unsaved[0].volume('backup', unsaved[0].file, code=3), 'a3, which is not avail')
     for app in saved:
-        cluster.run(*app.advice('restore'))
+        cluster.run(*app.advice('restore'), '--yes')
         app.has_started(2)
     for app in unsaved:
         cluster.run(*app.advice('rm'))

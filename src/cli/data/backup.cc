@@ -347,9 +347,32 @@ int say_outcome(const char* command, const Result<int>& done) {
   return *done;
 }
 
+// Most who type `synod backup NAME` or `synod restore NAME` do not mean a coordinator.
+std::optional<int> redirect_name(const std::string& verb,
+                                 const std::vector<std::string>& arguments) {
+  if (arguments.empty() || arguments.front().starts_with('-')) {
+    return std::nullopt;
+  }
+  const std::string& name = arguments.front();
+  const bool is_file = name.ends_with(".tar") || name.ends_with(".backup");
+  const bool has_file = arguments.size() > 1 && !arguments[1].starts_with('-');
+  const std::string app = is_file ? "APP" : name;
+  const std::string file = is_file ? name : has_file ? arguments[1] : "FILE";
+  const std::string scheduled = verb == "backup" ? "now" : "restore " + app;
+  return fail(verb, {ErrorCode::invalid_argument,
+                     fmt::format("this command is for the data of one coordinator. Use:\n"
+                                 "  synod volume {0} {1} {2}   (an app's volumes, and a file)\n"
+                                 "  synod backups {3}   (the repository of scheduled backups)\n"
+                                 "  synod cluster {0} {2}   (apps, users and secrets)",
+                                 verb, app, file, scheduled)});
+}
+
 }  // namespace
 
 int backup_main(const std::vector<std::string>& arguments) {
+  if (const auto exit = redirect_name("backup", arguments)) {
+    return *exit;
+  }
   std::string config;
   std::string to;
   Flags flags("backup");
@@ -368,6 +391,9 @@ int backup_main(const std::vector<std::string>& arguments) {
 }
 
 int restore_main(const std::vector<std::string>& arguments) {
+  if (const auto exit = redirect_name("restore", arguments)) {
+    return *exit;
+  }
   RestoreFlags options;
   Flags flags("restore");
   flags.text("from=DIR", &options.from, "the backup directory");

@@ -553,7 +553,11 @@ int cluster_main(const std::vector<std::string>& arguments) {
   flags.number("base-port", &given.base_port,
                "restore: as for `synod up`, if that made the cluster");
   flags.toggle("yes", &given.yes,
-               "recover, secure: proceed; without it, only say what would happen");
+               "restore, recover, secure: proceed; without it, only print the plan");
+  flags.text("backup=ID", &given.backup,
+             "restore: take lost volumes from this scheduled backup, and not from the newest");
+  flags.text("time=TIME", &given.time,
+             "restore: likewise, from the last one up to this time in UTC");
   UpgradeFlags upgrade;
   add_upgrade_flags(flags, &upgrade);
   if (const auto exit = flags.parse(arguments)) {
@@ -567,10 +571,12 @@ int cluster_main(const std::vector<std::string>& arguments) {
   const bool recovers = words.front() == "recover";
   const bool secures = words.front() == "secure";
   for (const char* flag :
-       backs_up   ? std::vector{"ip", "base-port", "yes"}
-       : secures  ? std::vector{"ip", "base-port", "auth", "keep", "zk", "master", "tls"}
-       : recovers ? std::vector{"base-port", "auth", "keep", "zk", "master", "output"}
-                  : std::vector{"keep", "zk", "master", "tls", "output", "yes"}) {
+       backs_up ? std::vector{"ip", "base-port", "yes", "backup", "time"}
+       : secures
+           ? std::vector{"ip", "base-port", "auth", "keep", "zk", "master", "tls", "backup", "time"}
+       : recovers
+           ? std::vector{"base-port", "auth", "keep", "zk", "master", "output", "backup", "time"}
+           : std::vector{"keep", "zk", "master", "tls", "output"}) {
     if (flags.given().contains(flag)) {
       return fail("cluster", {ErrorCode::invalid_argument,
                               fmt::format("--{} does not apply to {}", flag, words.front())});

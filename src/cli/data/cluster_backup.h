@@ -22,6 +22,8 @@ struct ClusterFlags {
   std::string ip;
   std::int64_t base_port = 0;
   bool yes = false;
+  std::string backup;  // of a restore: the scheduled backup that lost volumes come from
+  std::string time;    // likewise
 };
 
 struct OpenedBackup {

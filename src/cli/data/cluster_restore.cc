@@ -14,6 +14,7 @@
 #include "cli/data/recover.h"
 #include "cli/nodes/join.h"
 #include "orchestration/controllers/duties/backup_record.h"
+#include "orchestration/controllers/duties/core/backup_jobs.h"
 #include "orchestration/controllers/nodes/stored_nodes.h"
 #include "orchestration/rights/keeper.h"
 #include "platform/machine/crypto/certificate_facts.h"
@@ -112,6 +113,23 @@ class ClusterRestore {
       members.emplace_back(static_cast<std::uint32_t>(members.size() + 1));
     }
     const std::string contents = contents_in_words(backup_);
+    const char* volumes =
+        restores_volumes_
+            ? "those that are still lost then come from the scheduled backups, as nodes have room"
+            : "for those that are still lost then: synod volume restore APP FILE --yes";
+    if (!restores_volumes_ && !(flags_.backup + flags_.time).empty()) {
+      return Error{ErrorCode::invalid_argument,
+                   "--backup and --time do not apply: this cluster had no scheduled backups"};
+    }
+    if (!flags_.yes) {
+      stdio::println(
+          " create   a cluster in {}\n from     {}\n volumes  wait until you confirm that "
+          "all surviving nodes have joined;\n          {}",
+          fmt::join(directories, ", "), contents, volumes);
+      std::fflush(stdout);
+      return Error{ErrorCode::invalid_argument,
+                   "this is the plan. Nothing was changed; pass --yes to proceed"};
+    }
     SYNOD_TRY(write_secrets_key());
     coordinator::Replayed replayed;
     replayed.state = std::move(backup_.state);
@@ -125,13 +143,13 @@ class ClusterRestore {
                                            replayed, founding, session_.lane().entropy().next()));
     }
     stdio::println(
-        " restored {}\n lacks    the data of volumes; apps that have some wait for: synod volume "
-        "restore APP FILE\n"
+        " restored {}\n"
         " keep     the state of workers that survived; no task starts on a local volume yet\n"
         " confirm  once they all have joined, as an administrator: synod node set --all-returned\n"
+        " volumes  {}\n"
         " lacks    the data of managed ensembles; `synod status` says what to do with each\n"
         " repeat   every revocation of a user, token or certificate since the backup",
-        contents);
+        contents, volumes);
     std::fflush(stdout);
     return {};
   }
@@ -199,8 +217,27 @@ class ClusterRestore {
       return {};
     }
     SYNOD_TRY_ASSIGN(const json::Value record, json::parse(stored->data()));
-    return replace_data(backup_.state, path, json::to_string(duties::paused_record(record)),
-                        session_.lane().wall());
+    json::Value paused = duties::paused_record(record);
+    restores_volumes_ = paused["paused"].as_bool();
+    if (restores_volumes_) {
+      const json::Value request =
+          json::Value::object({{"id", to_string(session_.lane().entropy().uuid())},
+                               {"paths", json::Value::Array{"/"}},
+                               {"backup", flags_.backup},
+                               {"time", flags_.time},
+                               {"yes", true},
+                               {"lost", true},
+                               {"restricted", false},
+                               {"after_cluster", true}});
+      duties::BackupSchedule schedule = duties::schedule_from(paused);
+      duties::add_job(schedule,
+                      {.kind = duties::BackupJob::Kind::restore,
+                       .request = json::to_string(request),
+                       .author = "the restore of the cluster"},
+                      session_.lane().wall());
+      paused = duties::with_schedule(paused, schedule);
+    }
+    return replace_data(backup_.state, path, json::to_string(paused), session_.lane().wall());
   }
 
   Result<RestoredStart> restore_joined() {
@@ -246,6 +283,7 @@ class ClusterRestore {
   std::string login_;
   OpenedBackup backup_;
   bool units_ = false;
+  bool restores_volumes_ = false;
   std::string directory_;
 };
 

@@ -69,22 +69,6 @@ bool is_archived_before(std::string_view one, std::string_view other) {
   return std::ranges::lexicographical_compare(one, other, {}, rank, rank);
 }
 
-Status check_archive(PieceSource archive) {
-  constexpr std::uint64_t step = 65'536;
-  PieceReader reader(std::move(archive));
-  for (;;) {
-    SYNOD_TRY_ASSIGN(const TarEntry entry, read_tar_entry(reader));
-    // As in a restore, a block of zeros is the end only if nothing else follows.
-    SYNOD_TRY_ASSIGN(const ByteView rest, reader.peek(1));
-    if (entry.header.empty() && rest.empty()) {
-      return {};
-    }
-    for (std::uint64_t at = 0; at < entry.padded_size; at += step) {
-      SYNOD_TRY(reader.take(std::min(step, entry.padded_size - at)));
-    }
-  }
-}
-
 PieceSource with_empty_file(PieceSource archive, const std::string& name) {
   return [reader = std::make_shared<PieceReader>(std::move(archive)), name]() -> Result<Bytes> {
     if (reader->position() == 0) {

@@ -40,8 +40,6 @@ class PieceReader {
 Result<TarEntry> read_tar_entry(PieceReader& archive);
 // The order of `tar --sort=name`.
 bool is_archived_before(std::string_view one, std::string_view other);
-// Reads all of it.
-Status check_archive(PieceSource archive);
 // The archive and an empty file, which belongs to the owner of its top directory.
 PieceSource with_empty_file(PieceSource archive, const std::string& name);
 // Likewise, in a directory of the archive, such as "data/db". Without that it adds nothing.

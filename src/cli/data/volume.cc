@@ -11,6 +11,7 @@
 #include "cli/data/volume_copy.h"
 #include "cli/data/volume_replicas.h"
 #include "cli/data/volume_reservations.h"
+#include "cli/data/volume_restore.h"
 #include "cli/nodes/drain.h"
 #include "platform/http/printable.h"
 #include "server/calls/services_client.h"
@@ -33,6 +34,7 @@ struct VolumeFlags {
   bool force = false;
   bool host_paths = false;
   Duration limit;
+  RestoreOptions restore;
 };
 
 json::Value with_directories(const json::Value& listed) {
@@ -191,8 +193,19 @@ Error with_instances_down(Session& session, const Target& target, const json::Va
 
 Status run_volume_verb(Session& session, const VolumeFlags& flags,
                        const std::vector<std::string>& words) {
-  SYNOD_TRY_ASSIGN(const Target target, find_target(session, flags.target));
   const std::string& verb = words.front();
+  RestoreOptions restore = flags.restore;
+  restore.yes = flags.yes;
+  SYNOD_TRY(prepare_restore(session, words.size() > 1 || !flags.agent.empty(), &restore));
+  if (verb == "restore" && restore.undo.empty() && words.size() != 3) {
+    return Error{ErrorCode::invalid_argument,
+                 "missing argument: it takes APP and FILE. For a scheduled backup: synod backups "
+                 "restore APP"};
+  }
+  SYNOD_TRY_ASSIGN(const Target target, find_target(session, flags.target));
+  if (!restore.undo.empty()) {
+    return undo_restore(session, target, restore, flags.limit);
+  }
   if (verb == "ls") {
     return list_volumes(session, target, flags, words.size() > 1 ? plain_name(words[1]) : "");
   }
@@ -229,11 +242,13 @@ Status run_volume_verb(Session& session, const VolumeFlags& flags,
   if (!instance.empty()) {
     request.set("instance", std::int64_t{std::stoi(instance)});
   }
-  const Status done = operation.finish(
-      verb == "backup"    ? back_up_volumes(session, operation, request, words[2])
-      : verb == "restore" ? restore_volumes(session, target, operation, request, words[2])
-                          : operation.begin(request),
-      instance);
+  if (verb == "restore") {
+    return restore_file(session, target, restore, flags.limit, request, words[2]);
+  }
+  const Status done =
+      operation.finish(verb == "backup" ? back_up_volumes(session, operation, request, words[2])
+                                        : operation.begin(request),
+                       instance);
   return done || verb != "move"
              ? done
              : with_instances_down(session, target, operation.state(), done.error());
@@ -254,7 +269,9 @@ int volume_main(const std::vector<std::string>& arguments) {
   flags.toggle("host-paths", &given.host_paths,
                "backup, move: also copy bind mounts outside the project's directory");
   flags.toggle("force", &given.force, "stop instances even below the app's minAvailable");
-  flags.toggle("yes", &given.yes, "restore, import, move, rm: replace or delete existing data");
+  flags.toggle("yes", &given.yes,
+               "restore: carry out the plan; import, move, rm: replace or delete existing data");
+  add_restore_flags(flags, &given.restore);
   flags.toggle("off", &given.off, "replicate: make the volumes local ones again");
   flags.toggle("lose-data", &given.lose_data,
                "promote, replicate: proceed although no current copy is available");
@@ -269,6 +286,10 @@ int volume_main(const std::vector<std::string>& arguments) {
         {"agent", verb == "restore" || verb == "rm" || verb == "import"},
         {"host-paths", verb == "backup" || verb == "move"},
         {"for", verb == "import"},
+        {"lost", verb == "restore"},
+        {"all", verb == "restore"},
+        {"undo", verb == "restore"},
+        {"keep-replaced", verb == "restore"},
         {"off", verb == "replicate"},
         {"lose-data", verb == "promote" || verb == "replicate"},
         {"force", copies_data},

@@ -23,6 +23,8 @@ Error failure_of(const json::Value& failure) {
   const std::string_view kind = failure["kind"].as_string();
   return {kind == "usage"         ? ErrorCode::invalid_argument
           : kind == "unavailable" ? ErrorCode::unreachable
+          : kind == "later"       ? ErrorCode::already_exists
+          : kind == "no_room"     ? ErrorCode::full
                                   : ErrorCode::io,
           std::string(failure["message"].as_string())};
 }
@@ -84,6 +86,10 @@ Result<json::Value> list_backup_targets(Session& session, const Target& target,
                                           stored_volumes_route, http::percent_encode(around))));
 }
 
+Result<json::Value> list_volume_operations(Session& session, const Target& target) {
+  return as_json(call_volumes(session, target, "GET", operations_route));
+}
+
 Result<json::Value> remove_stored_volume(Session& session, const Target& target,
                                          const std::string& agent_id, const std::string& path,
                                          const std::string& group, bool is_dry) {
@@ -101,6 +107,7 @@ std::string VolumeOperation::route() const {
 Status VolumeOperation::begin(const json::Value& request) {
   SYNOD_TRY_ASSIGN(state_, as_json(call_volumes(session_, target_, "POST", operations_route,
                                                 json::to_string(request))));
+  pieces_ = 0;
   return {};
 }
 

@@ -17,6 +17,7 @@ Result<json::Value> list_stored_volumes(Session& session, const Target& target,
 // `around`, only the targets of these names, one in each line, and what is linked to them.
 Result<json::Value> list_backup_targets(Session& session, const Target& target,
                                         const std::string& around);
+Result<json::Value> list_volume_operations(Session& session, const Target& target);
 // With a group, the answer's `kept_for` names another project that owns it.
 Result<json::Value> remove_stored_volume(Session& session, const Target& target,
                                          const std::string& agent_id, const std::string& path,
@@ -29,6 +30,7 @@ class VolumeOperation {
   VolumeOperation(Session& session, const Target& target, Duration limit)
       : session_(session), target_(target), limit_(limit) {}
 
+  // May be repeated. already_exists: another operation is in the way, and will end.
   Status begin(const json::Value& request);
   const json::Value& state() const { return state_; }
   // Until it is at that step, or is done. Its failure is the error.

@@ -9,7 +9,6 @@
 #include "cli/data/tar_stream.h"
 #include "cli/data/volume_file.h"
 #include "orchestration/agent/io/piped_program.h"
-#include "orchestration/services/spec/failover/restore_step.h"
 #include "platform/base/text/utc.h"
 #include "server/calls/services_client.h"
 #include "server/config/escaped_output.h"
@@ -21,23 +20,10 @@ namespace {
 constexpr char volume_manifest_name[] = "manifest.json";
 constexpr std::size_t volume_manifest_size_max = 1 << 20;
 
-std::uint32_t checksum_of(const json::Value& manifest, const json::Value& member) {
-  for (const json::Value& instance : manifest["instances"].items()) {
-    for (const json::Value& volume : instance["volumes"].items()) {
-      if (volume["file"] == member) {
-        return static_cast<std::uint32_t>(volume["crc32c"].as_unsigned());
-      }
-    }
-  }
-  return 0;
-}
-
 // The program that prints the source as a plain tar archive.
 Result<std::vector<std::string>> reader_of(ports::Disk& disk, const std::string& source) {
   if (std::error_code error; std::filesystem::is_directory(source, error)) {
-    return std::vector<std::string>{"tar",      "--create", "--file=-", "--numeric-owner",
-                                    "--sparse", "--xattrs", "--acls",   "--directory=" + source,
-                                    "."};
+    return std::vector<std::string>{own_path(), "export-volume", "changes", source};
   }
   SYNOD_TRY_ASSIGN(const auto file, disk.open(source, ports::OpenMode::read));
   SYNOD_TRY_ASSIGN(const Bytes head, file->read_at(0, tar_block_size));
@@ -59,39 +45,6 @@ Result<std::vector<std::string>> reader_of(ports::Disk& disk, const std::string&
   return std::vector<std::string>{"cat", "--", source};
 }
 
-// For a file of `synod backups download`. One of `volume backup --live` has no fresh dump.
-Result<std::vector<std::string>> markers_for(Session& session, const Target& target,
-                                             const json::Value& manifest, std::string name) {
-  std::vector<std::string> markers;
-  if (manifest["has_restore_command"].is_null()) {
-    return markers;
-  }
-  const std::string origin(manifest["app"].as_string());
-  if (origin.starts_with("/" + name + "/")) {  // its project is named
-    name = origin.substr(1);
-  }
-  for (const auto& [dumped, had_command] : dumps_in(manifest, name)) {
-    if (dumped != name && origin != "/" + name) {
-      continue;
-    }
-    SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session, target, dumped));
-    if (app.is_null() ? had_command
-                      : !app["labels"][services::restore_command_label].as_string().empty()) {
-      markers.push_back(services::restore_marker(dumped));
-    } else {
-      stdio::println(stderr, " {}", torn_files_warning(dumped));
-    }
-  }
-  for (const json::Value& other : manifest["other_writers"].items()) {
-    if (origin == "/" + name) {
-      stdio::println(stderr, " {}",
-                     other_writer_warning(std::string(other.as_string()), name,
-                                          !manifest["consistent"].as_bool()));
-    }
-  }
-  return markers;
-}
-
 }  // namespace
 
 Result<json::Value> app_definition(Session& session, const Target& target, const std::string& app) {
@@ -106,31 +59,6 @@ Result<json::Value> app_definition(Session& session, const Target& target, const
   }
   SYNOD_TRY_ASSIGN(const json::Value document, json::parse(answer.body));
   return document["app"];
-}
-
-std::map<std::string, bool> dumps_in(const json::Value& manifest, const std::string& app) {
-  if (manifest["consistent"].as_bool()) {
-    return {};
-  }
-  std::map<std::string, bool> apps = {{app, manifest["has_restore_command"].as_bool()}};
-  for (const auto& [name, sharer] : manifest["sharers"].members()) {
-    if (sharer["has_dump"].as_bool()) {
-      apps.emplace(name, sharer["has_restore_command"].as_bool());
-    }
-  }
-  return apps;
-}
-
-std::string torn_files_warning(const std::string& app) {
-  return "warning: " + app +
-         " has no backup.restore-command. Its files were copied while it wrote them, and may be "
-         "damaged: load its dump before you use it";
-}
-
-std::string other_writer_warning(const std::string& writer, const std::string& app, bool is_live) {
-  return "warning: " + writer + " also writes to the volumes of " + app +
-         (is_live ? ". Its files there were copied meanwhile, and may be damaged: restore it too"
-                  : ". Its other data is of another moment, unless it is restored from this copy");
 }
 
 Result<json::Value> read_volume_manifest(ports::File& file) {
@@ -200,9 +128,17 @@ Status back_up_volumes(Session& session, VolumeOperation& operation, const json:
   const auto append = [&](const json::Value& part, json::Value* volume) -> Status {
     volume->set("writer", part["mounted_by"].as_string());
     volume->set("agent_id", part["from_agent"].as_string());
-    SYNOD_TRY_ASSIGN(const std::uint32_t checksum,
-                     append_member(out, std::string((*volume)["file"].as_string()), now_s,
-                                   [&] { return operation.exchange(); }));
+    std::string changed;
+    SYNOD_TRY_ASSIGN(
+        const std::uint32_t checksum,
+        append_member(out, std::string((*volume)["file"].as_string()), now_s,
+                      noting_changed_files([&] { return operation.exchange(); }, &changed)));
+    if (!changed.empty()) {
+      volume->set("changed", changed);
+      stdio::println(
+          " warning: these files of {} changed during the copy, and may be damaged in it: {}",
+          part["name"].as_string(), changed);
+    }
     volume->set("crc32c", checksum);
     return {};
   };
@@ -218,37 +154,6 @@ Status back_up_volumes(Session& session, VolumeOperation& operation, const json:
                  static_cast<double>(out.size()) / (1 << 20),
                  is_live ? "not consistent if the app wrote meanwhile"
                          : "consistent, because the app was stopped");
-  return {};
-}
-
-Status restore_volumes(Session& session, const Target& target, VolumeOperation& operation,
-                       json::Value request, const std::string& file) {
-  SYNOD_TRY_ASSIGN(const auto in, session.machine().disk().open(file, ports::OpenMode::read));
-  const auto manifest = read_volume_manifest(*in);
-  if (!manifest) {
-    return with_context(file, manifest.error());
-  }
-  SYNOD_TRY_ASSIGN(const auto members, list_members(*in));
-  SYNOD_TRY_ASSIGN(const auto markers, markers_for(session, target, *manifest,
-                                                   std::string(request["app"].as_string())));
-  SYNOD_TRY(operation.begin(request.set("manifest", *manifest)));
-  if ((*manifest)["lacks_state"].as_bool()) {
-    stdio::println(
-        stderr, " warning: a file has no znodes and keys; `synod backups restore` restores them");
-  }
-  for (const json::Value& part : operation.state()["parts"].items()) {
-    const auto member = members.find(std::string(part["file"].as_string()));
-    if (member == members.end()) {
-      return Error{ErrorCode::not_found,
-                   fmt::format("the backup has no {} volume {}", part["kind"].as_string(),
-                               part["name"].as_string())};
-    }
-    PieceSource source = read_member(*in, member->second, checksum_of(*manifest, part["file"]));
-    for (const std::string& marker : markers) {
-      source = with_empty_file(std::move(source), marker);
-    }
-    SYNOD_TRY(upload_part(operation, source));
-  }
   return {};
 }
 

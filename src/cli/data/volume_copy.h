@@ -18,19 +18,12 @@ Result<json::Value> read_backup_parts(Session& session, VolumeOperation& operati
 Status finish_backup_file(NewFile& out, const json::Value& manifest, std::int64_t now_s);
 Result<json::Value> read_volume_manifest(ports::File& file);
 Status upload_part(VolumeOperation& operation, const PieceSource& source);
-// The apps whose dumps a scheduled backup of `app` holds, each with whether it had a restore
-// command.
-std::map<std::string, bool> dumps_in(const json::Value& manifest, const std::string& app);
-std::string torn_files_warning(const std::string& app);
-std::string other_writer_warning(const std::string& writer, const std::string& app, bool is_live);
 // As /v2/apps/ID has it; null for a pod, or for what is no app.
 Result<json::Value> app_definition(Session& session, const Target& target, const std::string& app);
 
 // Each begins the operation with `request`, and moves all of its data.
 Status back_up_volumes(Session& session, VolumeOperation& operation, const json::Value& request,
                        const std::string& file);
-Status restore_volumes(Session& session, const Target& target, VolumeOperation& operation,
-                       json::Value request, const std::string& file);
 // `source`: a directory, or a tar file, which may be compressed.
 Status import_volume(Session& session, VolumeOperation& operation, const json::Value& request,
                      const std::string& source);

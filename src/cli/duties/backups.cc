@@ -10,7 +10,7 @@
 #include "cli/client/waiting.h"
 #include "cli/duties/backup_quota.h"
 #include "cli/duties/duty_client.h"
-#include "cli/duties/volume_restore.h"
+#include "cli/duties/repository_restore.h"
 #include "platform/base/text/strings.h"
 #include "platform/ports/entropy.h"
 #include "server/calls/rights_client.h"
@@ -183,11 +183,6 @@ Result<json::Value> await_backup(Session& session, const Target& target, json::V
   return schedule;
 }
 
-void print_restore_step(const std::string& line) {
-  stdio::println(" {}", line);
-  std::fflush(stdout);
-}
-
 // Of `list` or `verify`.
 Status show_reading(const json::Value& result, const std::string& output) {
   const bool is_list = result["apps"].is_null();
@@ -217,22 +212,28 @@ Status show_reading(const json::Value& result, const std::string& output) {
 }
 
 // A node reads the repository, and only as far as the caller's permissions go.
-Status read_through_cluster(Session& session, const BackupsFlags& given, const std::string& verb) {
+Status read_through_cluster(Session& session, const Target& target, const BackupsFlags& given,
+                            const std::string& verb) {
   const RestoreChoice& choice = given.choice;
   const json::Value id = to_string(session.lane().entropy().uuid());
   json::Value paths = json::Value::array();
   for (const std::string& name : choice.apps) {
     paths.push("/" + name);
   }
-  const json::Value request = json::Value::object({{"id", id},
-                                                   {"kind", verb},
-                                                   {"paths", paths},
-                                                   {"time", choice.before},
-                                                   {"yes", choice.yes},
-                                                   {"lost", choice.only_lost}});
-  SYNOD_TRY_ASSIGN(const Target target, find_target(session, choice.target));
+  json::Value request = json::Value::object({{"id", id},
+                                             {"kind", verb},
+                                             {"paths", paths},
+                                             {"time", choice.before},
+                                             {"yes", choice.options.yes},
+                                             {"lost", choice.options.lost}});
+  if (verb == "restore") {
+    request.set("keep_replaced_s", choice.options.keep.millis() / 1000);
+  }
+  if (!choice.backup.empty()) {
+    request.set("backup", choice.backup);
+  }
   SYNOD_TRY(ask_duty(session, target, "POST", "backups/jobs", request));
-  if (verb != "list") {
+  if (verb == "verify" || choice.options.yes) {
     stdio::println(stderr, " a node reads the backups; it continues if you interrupt this command");
   }
   json::Value job;
@@ -256,7 +257,8 @@ Status read_through_cluster(Session& session, const BackupsFlags& given, const s
     print_restore_step(std::string(line.as_string()));
   }
   if (!job["problem"].as_string().empty()) {
-    return Error{ErrorCode::io, std::string(job["problem"].as_string())};
+    return Error{job["result"]["usage"].as_bool() ? ErrorCode::invalid_argument : ErrorCode::io,
+                 std::string(job["problem"].as_string())};
   }
   return verb == "restore" ? Status()
          : job["result"].is_null()
@@ -274,24 +276,31 @@ Status run_reading_verb(BackupsFlags given, const std::vector<std::string>& word
   for (std::size_t i = is_direct ? 2 : 1; i < words.size(); ++i) {
     given.choice.apps.push_back(plain_name(words[i]));
   }
-  const RestoreChoice& choice = given.choice;
+  RestoreChoice& choice = given.choice;
   SYNOD_TRY(check_choice(choice));
   Session session(LogLevel::error, machine::Others::nothing);
-  if (!is_direct) {
-    return read_through_cluster(session, given, verb);
-  }
-  if (given.limit != Duration()) {
+  SYNOD_TRY(prepare_restore(session, words.size() > 1 || !(choice.backup + choice.before).empty(),
+                            &choice.options));
+  if (is_direct && given.limit != Duration()) {
     return Error{ErrorCode::invalid_argument,
                  "--timeout does not apply to " + verb + " REPOSITORY"};
   }
-  SYNOD_TRY_ASSIGN(json::Value access, repository_access(given, first));
+  SYNOD_TRY_ASSIGN(json::Value access, repository_access(given, is_direct ? first : ""));
+  SYNOD_TRY_ASSIGN(const Target target, verb == "restore" || !is_direct
+                                            ? find_target(session, choice.target)
+                                            : Target());
+  if (!choice.options.undo.empty()) {
+    return undo_restore(session, target, choice.options, given.limit);
+  }
+  SYNOD_TRY(verb == "restore" ? settle_scope(session, target, &choice) : Status());
+  if (!is_direct) {
+    return read_through_cluster(session, target, given, verb);
+  }
   if (!first.contains(':')) {
     access.set("repository", absolute_path(first));
   }
-  SYNOD_TRY_ASSIGN(const Target target,
-                   verb == "restore" ? find_target(session, choice.target) : Target());
   SYNOD_TRY_ASSIGN(const OpenRepository source,
-                   open_repository(session, access, "/var/tmp", choice.before));
+                   open_repository(session, access, "/var/tmp", choice));
   if (verb == "list" || verb == "verify") {
     SYNOD_TRY_ASSIGN(const json::Value result, verb == "list" ? list_backups(source, choice)
                                                               : verify_backups(session, source));
@@ -366,12 +375,13 @@ int backups_main(const std::vector<std::string>& arguments) {
   text("quota=SIZES", &given.quota, "enable",
        "limits each namespace's newest backups, such as 100GB,/shop=1TB; at first none");
   text("time=TIME", &given.choice.before, readers, "ignore later backups: 2026-11-22T21:05:00Z");
+  text("backup=ID", &given.choice.backup, readers, "ignore the backups after this one of the list");
   text("ip=ADDRESS", &given.choice.ip, "restore-cluster",
        "this machine's address, if it has several");
-  flags.toggle("yes", &given.choice.yes, "restore: replace the data that the named apps have");
-  flags.toggle("lost", &given.choice.only_lost,
-               "restore: with --yes, only the instances whose node is unreachable");
-  verbs_of["yes"] = verbs_of["lost"] = "restore";
+  flags.toggle("yes", &given.choice.options.yes, "restore, restore-cluster: carry out the plan");
+  add_restore_flags(flags, &given.choice.options);
+  verbs_of["yes"] = "restore, restore-cluster";
+  verbs_of["lost"] = verbs_of["all"] = verbs_of["undo"] = verbs_of["keep-replaced"] = "restore";
   verbs_of["master"] = verbs_of["zk"] = verbs_of["tls"] =
       "enable, now, disable, status, list, restore, verify";
   add_timeout_flag(flags, &given.limit);

@@ -3,10 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdio>
 
 #include "cli/data/cluster_backup.h"
-#include "cli/data/tar_stream.h"
 #include "cli/duties/content_backup.h"
+#include "cli/duties/ensemble_backup.h"
 #include "cli/duties/saved_copy.h"
 #include "cli/duties/stateful_apps.h"
 #include "server/config/escaped_output.h"
@@ -30,11 +31,11 @@ Status read_back(Session& session, Repository& repository, const Snapshot& snaps
                           credentials_in(login)));
     return verify_content(repository, snapshot);
   }
-  SYNOD_TRY_ASSIGN(const SavedCopy copy, open_copy(session, repository, snapshot));
-  for (const auto& [file, read] : copy.volumes) {
-    SYNOD_TRY(check_archive(read()));
+  if (snapshot.instance == ensemble_instance) {
+    return verify_ensemble(repository, snapshot);
   }
-  return {};
+  SYNOD_TRY_ASSIGN(const SavedCopy copy, open_copy(session, repository, snapshot));
+  return try_extraction(session, repository, copy);
 }
 
 }  // namespace
@@ -46,8 +47,11 @@ bool RestoreChoice::includes(std::string_view name) const {
 }
 
 Status check_choice(const RestoreChoice& choice) {
-  if (choice.yes && choice.apps.empty()) {
-    return Error{ErrorCode::invalid_argument, "--yes replaces data, so it needs the apps' names"};
+  if (choice.options.all && choice.apps.empty()) {
+    return Error{ErrorCode::invalid_argument, "--all replaces data, so it needs the apps' names"};
+  }
+  if (!choice.backup.empty() && !choice.before.empty()) {
+    return Error{ErrorCode::invalid_argument, "pass either --backup or --time"};
   }
   constexpr std::string_view shape = "0000-00-00T00:00:00Z";
   std::string given = choice.before;
@@ -60,13 +64,17 @@ Status check_choice(const RestoreChoice& choice) {
 }
 
 Result<OpenRepository> open_repository(Session& session, const json::Value& access,
-                                       const std::string& staging, const std::string& before) {
+                                       const std::string& staging, const RestoreChoice& choice) {
   OpenRepository opened;
   SYNOD_TRY_ASSIGN(opened.repository, Repository::open(session, access, staging));
   SYNOD_TRY(opened.repository->probe(false, false));
   SYNOD_TRY_ASSIGN(opened.snapshots, opened.repository->snapshots());
-  std::erase_if(opened.snapshots,
-                [&before](const Snapshot& one) { return !before.empty() && one.time > before; });
+  std::erase_if(opened.snapshots, [&before = choice.before](const Snapshot& one) {
+    return !before.empty() && one.time > before;
+  });
+  if (!choice.backup.empty()) {
+    SYNOD_TRY_ASSIGN(opened.snapshots, snapshots_up_to(std::move(opened.snapshots), choice.backup));
+  }
   return opened;
 }
 
@@ -74,7 +82,8 @@ json::Value list_backups(const OpenRepository& source, const RestoreChoice& choi
   json::Value all = json::Value::array();
   for (const Snapshot& one : source.snapshots) {
     if (one.app.empty() ? choice.apps.empty() : choice.includes(one.app.substr(1))) {
-      all.push(json::Value::object({{"time", one.time + "Z"},
+      all.push(json::Value::object({{"backup", one.name()},
+                                    {"time", one.time + "Z"},
                                     {"app", one.app},
                                     {"instance", one.instance},
                                     {"id", one.id}}));
@@ -105,7 +114,8 @@ Status download_backup(Session& session, const OpenRepository& source, const std
                        const std::string& file) {
   const auto found =
       std::ranges::find_if(source.snapshots, [path = "/" + name](const Snapshot& one) {
-        return one.app == path || one.app + "." + one.instance == path;
+        return one.instance != ensemble_instance &&
+               (one.app == path || one.app + "." + one.instance == path);
       });
   if (found == source.snapshots.end()) {
     return Error{ErrorCode::not_found, "the repository has no backup of " + name};
@@ -129,15 +139,20 @@ Status restore_cluster_from(Session& session, const OpenRepository& source,
   std::vector<std::string> command = {own_path(), "cluster", "restore",
                                       repository.path_of(cluster_member),
                                       "--auth=file://" + repository.path_of(super_member)};
-  for (const auto& [flag, value] :
-       {std::pair("--ip=", choice.ip), {"--dir=", choice.target.directory}}) {
+  for (const auto& [flag, value] : {std::pair("--ip=", choice.ip),
+                                    {"--dir=", choice.target.directory},
+                                    {"--backup=", choice.backup},
+                                    {"--time=", choice.before},
+                                    {"--yes=", choice.options.yes ? "true" : ""}}) {
     if (!value.empty()) {
       command.push_back(flag + value);
     }
   }
-  SYNOD_TRY(run_program(session, command));
-  stdio::println(" next     once the other nodes have joined: synod backups restore REPOSITORY");
-  return {};
+  stdio::println(" take     backup {} of {}Z", last->name(), last->time);
+  std::fflush(stdout);
+  const Status done = run_program(session, command);
+  return done || choice.options.yes ? done
+                                    : Error{ErrorCode::invalid_argument, "nothing was changed"};
 }
 
 }  // namespace synod::cli

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/data/volume_restore.h"
 #include "cli/duties/repository.h"
 
 namespace synod::cli {
@@ -11,12 +12,11 @@ namespace synod::cli {
 struct RestoreChoice {
   TargetOptions target;
   std::string before;  // the beginning of a time in UTC; empty: the newest
+  std::string backup;  // likewise, by its name
   std::string ip;
   std::vector<std::string> apps;  // or projects, or namespaces; empty: all
-  bool yes = false;
-  bool only_lost = false;      // in spite of `yes`
-  bool is_job = false;         // a node does it for a user
-  bool is_restricted = false;  // who is no administrator
+  RestoreOptions options;
+  bool is_restricted = false;  // a node does it for a user who is no administrator
 
   bool includes(std::string_view name) const;
 };
@@ -29,7 +29,7 @@ struct OpenRepository {
 Status check_choice(const RestoreChoice& choice);
 // `access` and `staging`: as for Repository::open.
 Result<OpenRepository> open_repository(Session& session, const json::Value& access,
-                                       const std::string& staging, const std::string& before);
+                                       const std::string& staging, const RestoreChoice& choice);
 json::Value list_backups(const OpenRepository& source, const RestoreChoice& choice);
 // Reads the newest backup of each instance. In `apps`, by path, what is wrong with it; "/" is the
 // cluster.

@@ -10,7 +10,9 @@
 #include "cli/duties/backup_plan.h"
 #include "cli/duties/content_backup.h"
 #include "cli/duties/ensemble_backup.h"
-#include "cli/duties/volume_restore.h"
+#include "cli/duties/repository_restore.h"
+#include "cli/duties/stateful_apps.h"
+#include "platform/access/digest.h"
 #include "platform/ports/entropy.h"
 #include "server/config/escaped_output.h"
 #include "server/config/flags.h"
@@ -113,41 +115,71 @@ class BackupRun {
   Repository& repository_;
 };
 
-Result<json::Value> run_reading_job(Session& session, const Target& target, const NodePaths& paths,
-                                    const json::Value& order) {
-  const std::string_view kind = order["job"]["kind"].as_string();
-  const json::Value request = json::parse(order["job"]["request"].as_string()).value_or({});
+RestoreChoice choice_in(const json::Value& request) {
   RestoreChoice choice;
   choice.before = request["time"].as_string();
-  choice.yes = request["yes"].as_bool();
-  choice.only_lost = request["lost"].as_bool();
-  choice.is_job = true;
+  choice.backup = request["backup"].as_string();
   choice.is_restricted = request["restricted"].as_bool(true);
   for (const json::Value& path : request["paths"].items()) {
     if (path.as_string() != "/") {
       choice.apps.emplace_back(path.as_string().substr(1));
     }
   }
-  SYNOD_TRY(check_choice(choice));
-  SYNOD_TRY_ASSIGN(const OpenRepository source,
-                   open_repository(session, order, paths.backups, choice.before));
+  RestoreOptions& options = choice.options;
+  options.yes = request["yes"].as_bool();
+  options.lost = request["lost"].as_bool() || choice.apps.empty();
+  options.all = !options.lost;
+  options.keep = Duration::seconds(request["keep_replaced_s"].as_int(options.keep.millis() / 1000));
+  options.id = access::to_hex(access::sha256(request["id"].as_string())).substr(0, 8);
+  return choice;
+}
+
+// A job that waits for longer would hold up the restores that users ask for.
+bool have_nodes_returned(Session& session, const Target& target) {
+  for (int round = 0; round < 5 && session.wait(Duration::seconds(2)); ++round) {
+    if (const auto data = stored_data(session, target); data && !data->awaits_nodes) {
+      return true;
+    }
+  }
+  return false;
+}
+
+Result<json::Value> run_reading_job(Session& session, const Target& target, const NodePaths& paths,
+                                    const json::Value& order) {
+  const std::string_view kind = order["job"]["kind"].as_string();
+  const json::Value request = json::parse(order["job"]["request"].as_string()).value_or({});
+  const RestoreChoice choice = choice_in(request);
+  const bool follows_cluster = request["after_cluster"].as_bool();
+  if (follows_cluster && !have_nodes_returned(session, target)) {
+    return json::Value::object({{"waits", true}});
+  }
+  const Status valid = check_choice(choice);
+  const auto source =
+      valid ? open_repository(session, order, paths.backups, choice) : valid.error();
+  if (kind == "restore") {
+    json::Value lines = json::Value::array();
+    const auto say = [&lines](const std::string& line) {
+      if (lines.items().size() < result_rows_max) {
+        lines.push(line);
+      }
+    };
+    const Status done =
+        source ? restore_apps(session, target, *source, choice, say) : source.error();
+    const ErrorCode code = done ? ErrorCode::internal : done.error().code;
+    return json::Value::object(
+        {{"lines", lines},
+         {"problem", problem_line(done)},
+         {"usage", code == ErrorCode::invalid_argument},
+         {"waits", follows_cluster && (!source || code == ErrorCode::full)}});
+  }
+  SYNOD_TRY(source ? Status() : source.error());
   if (kind == "verify") {
-    return verify_backups(session, source);
+    return verify_backups(session, *source);
   }
-  if (kind == "list") {
-    json::Value::Array rows = list_backups(source, choice)["snapshots"].items();
-    const bool has_more = rows.size() > result_rows_max;
-    rows.resize(std::min(rows.size(), result_rows_max));
-    return json::Value::object({{"snapshots", rows}, {"more", has_more}});
-  }
-  json::Value lines = json::Value::array();
-  const Status done =
-      restore_apps(session, target, source, choice, [&lines](const std::string& line) {
-        if (lines.items().size() < result_rows_max) {
-          lines.push(line);
-        }
-      });
-  return json::Value::object({{"lines", lines}, {"problem", problem_line(done)}});
+  json::Value::Array rows = list_backups(*source, choice)["snapshots"].items();
+  const bool has_more = rows.size() > result_rows_max;
+  rows.resize(std::min(rows.size(), result_rows_max));
+  return json::Value::object({{"snapshots", rows}, {"more", has_more}});
 }
 
 // Once its agent has restarted, the job counts as failed, and another may take its place.

@@ -127,16 +127,7 @@ StoredData stored_data_in(const json::Value& listing) {
   }
   find_sharers(targets, &data.owners);
   add_jobs(listing["jobs"], &data);
-  for (const json::Value& row : listing["blocked"].items()) {
-    BlockedInstance& one = data.blocked.emplace_back();
-    one.app = row["app"].as_string();
-    one.number = std::to_string(row["instance"].as_int());
-    one.is_running = row["running"].as_bool();
-    one.why = row["why"].as_string();
-    for (const json::Value& name : row["volumes"].items()) {
-      one.volumes.emplace(name.as_string(), row["agent_id"].as_string());
-    }
-  }
+  data.awaits_nodes = listing["awaits_nodes"].as_bool();
   data.can_queue = listing["targets"].is_array();
   return data;
 }

@@ -35,22 +35,13 @@ struct AppVolumes {
   json::Value target;      // unless it is a whole app, the fields that name it in an operation
 };
 
-// A wanted instance that could not start now, as on a cordoned node.
-struct BlockedInstance {
-  std::string app;
-  std::string number;
-  bool is_running = false;
-  VolumesOnAgents volumes;
-  std::string why;
-};
-
 struct StoredData {
   // By name: "shop/db"; "blog" for a project's idle volumes; "shop/report@job"; "shop/NAME@ID".
   std::map<std::string, AppVolumes> owners;
   std::map<std::string, std::string> unprotected;  // by path: the directories that get no backup
   std::map<std::string, VolumesOnAgents> jobs;     // by id: what each writes to
-  std::vector<BlockedInstance> blocked;
-  bool can_queue = false;  // the app scheduler lets backups wait for others
+  bool awaits_nodes = false;  // of a restored cluster, which may have newer data than any backup
+  bool can_queue = false;     // the app scheduler lets backups wait for others
 };
 
 // From the app scheduler's list of volumes.

@@ -26,8 +26,8 @@ constexpr VerbInfo verbs_of_volume[] = {
     {"backup", "APP FILE",
      "copy the volumes of an app, APP.N, project or job into a file; stops their users",
      "synod volume backup shop/db db.tar"},
-    {"restore", "APP FILE", "start an app, or APP.N, with the data of a backup",
-     "synod volume restore shop/db db.tar"},
+    {"restore", "[APP] [FILE]", "start an app, or APP.N, with the data of a backup; or undo that",
+     "synod volume restore shop/db db.tar --yes\nsynod volume restore --undo 5f3a09c2 --yes"},
     {"import", "VOLUME SOURCE", "fill a named volume from a directory or a tar file",
      "synod volume import shop_db /var/lib/docker/volumes/shop_db/_data"},
     {"move mv", "APP AGENT",
@@ -185,9 +185,10 @@ constexpr VerbInfo verbs_of_backups[] = {
     {"download", "REPOSITORY APP FILE", "write a backup to a file, for `synod volume restore`",
      "synod backups download sftp:nas:/synod shop/db db.tar --password-file restic.pw"},
     {"restore-cluster", "REPOSITORY", "start the cluster again on this new machine",
-     "synod backups restore-cluster sftp:nas:/synod --password-file restic.pw"},
+     "synod backups restore-cluster sftp:nas:/synod --password-file restic.pw --yes"},
     {"restore", "[REPOSITORY] [APP...]", "restore lost volumes, or replace an app's or project's",
-     "synod backups restore shop/db --yes\n"
+     "synod backups restore shop/db\n"
+     "synod backups restore shop/db --backup 17 --yes\n"
      "synod backups restore sftp:nas:/synod --password-file restic.pw"},
 };
 
@@ -195,7 +196,7 @@ constexpr VerbInfo verbs_of_cluster[] = {
     {"backup", "FILE", "save apps, jobs, users, secrets and all znodes in an encrypted file",
      "synod cluster backup synod.backup\nsynod cluster backup /srv/backups/ --keep 72"},
     {"restore", "FILE", "create a cluster on this machine from such a file; others then join it",
-     "synod cluster restore synod.backup --auth digest:super:PASSWORD"},
+     "synod cluster restore synod.backup --auth digest:super:PASSWORD --yes"},
     {"recover", "", "continue from this control plane node after a quorum is lost for good",
      "synod cluster recover\nsynod cluster recover --yes"},
     {"secure", "", "give a joined cluster TLS, access control and join tokens, while tasks run",
@@ -398,9 +399,9 @@ constexpr CommandInfo zookeeper_commands[] = {
      verbs_of_keys},
     {"data", "", "check or repair a coordinator's data directory",
      "synod data verify --dir /var/lib/synod/coordinator", verbs_of_data},
-    {"backup", "", "back up a coordinator, running or not",
+    {"backup", "", "back up one coordinator; for apps, see backups and volume",
      "synod backup --config /etc/synod/zoo.cfg --to /backup/synod"},
-    {"restore", "", "restore a backup to a point in time, as a new ensemble",
+    {"restore", "", "restore such a backup to a point in time, as a new ensemble",
      "synod restore --from /backup/synod --to /srv/restored"},
     {"import", "", "convert Apache ZooKeeper's data, or an etcd snapshot, into a coordinator's",
      "synod import --from /var/lib/zookeeper --to /srv/coordinator"},

@@ -54,6 +54,8 @@ BackupOutcome outcome_from(const json::Value& said) {
   }
   outcome.changed = said["changed"].as_string();
   outcome.number = said["number"].as_int();
+  outcome.has_result = said["lines"].is_array();
+  outcome.waits = said["waits"].as_bool();
   outcome.repository_id = said["repository_id"].as_string();
   if (said["planned"].is_array()) {
     std::ranges::transform(said["planned"].items(), std::back_inserter(outcome.planned.emplace()),
@@ -135,6 +137,8 @@ BackupDuty::BackupDuty(const master::ExtensionHost& host, const master::Options&
                                                    {"kind", ""},
                                                    {"paths", json::Value::array()},
                                                    {"time", ""},
+                                                   {"backup", ""},
+                                                   {"keep_replaced_s", 0},
                                                    {"yes", false},
                                                    {"lost", false}});
   add_route("POST", "/jobs", {access::Right::read, access::Where::behind}, request,

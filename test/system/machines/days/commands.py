@@ -48,7 +48,7 @@ def restore(day):
     if not (file := backup(day)):
         return False
     day.give_up('db', begin)
-    return day.type(f'synod volume restore shop/db {file} --yes', 'ann')
+    return day.type(f'synod volume restore shop/db {file} --all --yes', 'ann')
 
 
 def drain(day, host):

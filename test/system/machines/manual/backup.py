@@ -42,7 +42,7 @@ def the_whole_cluster_is_lost(rig, page, check):
     apps.web_answers(other)
     page.type(laptop, 'synod node set --all-returned')
     explained = ' '.join(laptop.attempt('synod explain shop/db').stdout.split())
-    laptop.shell(advice.advised(explained, 'synod volume restore').partition('FILE')[0] + '/home/ann/db.tar')
+    laptop.shell(advice.advised(explained, 'synod volume restore').partition('FILE')[0] + '/home/ann/db.tar --yes')
     demand(apps.database_log(rig) == ['started', 'flushed', 'started'], apps.database_log(rig))
     rig.wait_until_healthy()
 

@@ -74,9 +74,9 @@ def all_machines_are_lost(rig, page, check):
     demand('the backup of /shop/off failed' in laptop.attempt('synod status').stdout, 'status does not say so')
     page.type(laptop, 'synod backups disable')
     page.type(laptop, 'synod backups verify')
-    oldest = re.findall(r'(\S+Z) +/shop/live', page.type(laptop, 'synod backups list'))[-1]
+    oldest = re.findall(r'(\S+) +\S+Z +/shop/live', page.type(laptop, 'synod backups list'))[-1]
     rig.apply(stateful('live', **{'command': 'true', 'restore-command': 'echo loaded >>data/log'}))
-    page.type(laptop, 'synod backups restore APP', APP='shop/live', TIME=oldest)
+    page.type(laptop, 'synod backups restore APP', APP='shop/live', ID=oldest)
     check('an app goes back in time', have_logs, rig, live_1='1 dumped loaded 1')
     rig.synod('restart shop/live')
     check('its dump is loaded once', have_logs, rig, live_1='1 dumped loaded 1 1')

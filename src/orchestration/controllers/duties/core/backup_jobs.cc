@@ -15,6 +15,7 @@ constexpr std::int64_t result_life_ms = 300'000;
 // A job that takes long may hang, so it makes way for others after a while.
 constexpr std::int64_t new_job_ms = 20'000;
 constexpr int new_jobs_per_node = 2;
+constexpr int restore_attempts_max = 10;
 constexpr int jobs_per_node = 8;
 constexpr int jobs_per_namespace = 3;
 
@@ -188,6 +189,16 @@ void note_verification(BackupSchedule& schedule, const BackupOutcome& outcome, W
 }
 
 void end_job(BackupSchedule& schedule, BackupJob& job, const BackupOutcome& outcome, WallTime now) {
+  // Its operations are stored, so another node continues where this one has ended.
+  if (job.kind == JobKind::restore &&
+      (outcome.waits ? !schedule.is_enabled
+                     : !outcome.has_result && job.attempt < restore_attempts_max)) {
+    BackupJob& again = schedule.jobs[++schedule.last_job] = job;
+    again.state = JobState::queued;
+    again.since = now;
+    again.attempt += outcome.waits ? 0 : 1;
+    job.request.clear();  // nobody follows it any more
+  }
   job.state = JobState::done;
   if (job.kind == JobKind::backup) {
     note_backup(schedule, job, outcome, now);
@@ -238,7 +249,7 @@ std::vector<std::string> apps_of(const BackupJob& job) {
 void add_job(BackupSchedule& schedule, BackupJob job, WallTime now) {
   job.since = now;
   job.run = schedule.runs;
-  job.attempt = schedule.failures;
+  job.attempt = job.is_requested() ? 0 : schedule.failures;
   job.cycle_at = schedule.cycle_at;
   for (auto& [id, other] : schedule.jobs) {
     if (!job.is_requested() && !other.is_requested() && other.state == JobState::queued &&

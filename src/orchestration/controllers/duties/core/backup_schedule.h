@@ -94,6 +94,8 @@ struct BackupOutcome {
   std::map<std::string, std::string> unprotected = {};
   std::string changed = {};  // as in BackupItem
   std::int64_t number = 0;   // of a run: above its own if the repository had later backups
+  bool has_result = false;   // of a restore: it was not interrupted
+  bool waits = false;        // of the restore that follows that of a cluster: for further nodes
 };
 
 // A working control plane node that reports.

@@ -31,5 +31,6 @@ class Loss(Feature):
             day.insist(f'{removal} --lose-data', within=200)
         for name in self.stores:
             day.give_up(name, day.features['backups'].saved_at)
-            day.insist(f'synod backups restore {day.stores[name].restored_as or day.stores[name].app}', within=200)
+            day.insist(f'synod backups restore {day.stores[name].restored_as or day.stores[name].app} --lost --yes',
+                       within=200)
         self.host = None

@@ -1,0 +1,104 @@
+"""A restore from the repository is previewed, outlives the node that reads it, takes only what is lost, and is undone."""
+import re
+import sys
+
+from machines import faults, restic_server, sandbox
+from machines.checks import demand, eventually
+
+INSTANCES = 'shop/db.1', 'shop/db.2'
+APP = {'id': '/shop/db', 'instances': 2, 'taskKillGracePeriodSeconds': 120, 'labels': {'backup.znodes': '/shop/db'},
+       'constraints': [['hostname', 'MAX_PER', '1']],
+       'cmd': 'trap "touch data/stopping; while [ -e data/hold ]; do sleep 0.2; done; exit" TERM; sleep 7840 & wait',
+       'container': {'type': 'MESOS', 'volumes': [{'containerPath': 'data', 'mode': 'RW', 'persistent': {'size': 10}}]}}
+VOLUMES = '/var/lib/synod/agent/persistent/synod/shop_db.*.data'
+
+
+def inside(rig, instance, script):
+    return eventually(lambda: rig.synod(f"exec {instance} -- sh -c '{script}'"), 120).strip()
+
+
+def write(rig, word):
+    for instance in INSTANCES:
+        inside(rig, instance, f'echo {word} >data/rows; rm -f data/stopping')
+    rig.synod(f'zk set -c /shop/db {word}')
+
+
+def have(rig, *words):
+    found = tuple(inside(rig, instance, 'cat data/rows') for instance in INSTANCES)
+    demand(found == words, f'they have {found}, not {words}')
+
+
+def undo(rig, printed):
+    rig.laptop.shell(re.search(r'to go back: (.*)', printed)[1], 'ann', timeout=200)
+
+
+def a_plan_changes_nothing(rig, first):
+    plan = rig.synod(f'backups restore shop/db --backup {first}', user='ann', code=2, timeout=200)
+    demand(len(re.findall(rf'replace +data of shop/db.\d on h\d with backup {first} ', plan)) == 2, plan)
+    have(rig, 'third', 'third')
+
+
+def it_outlives_its_node_and_is_undone(rig, first):
+    """The node that reads the repository restarts while the instances stop."""
+    inside(rig, 'shop/db.1', 'touch data/hold')
+    rig.laptop.shell(f'synod backups restore shop/db --backup {first} --yes >said 2>&1 && touch succeeded &', 'ann')
+    inside(rig, 'shop/db.1', 'ls data/stopping')
+    demand(rig.ask('status')['health']['state'] != 'Healthy', 'the cluster is Healthy')
+    rig[1].shell('systemctl restart synod-agent')
+    for node in rig.nodes:
+        node.shell(f'rm -f {VOLUMES}/hold')
+    eventually(lambda: rig.laptop.shell('cat said; test -e succeeded', 'ann'), 200)
+    have(rig, 'first', 'first')
+    demand(rig.synod('zk get /shop/db 2>/dev/null').strip() == 'first', 'its znode is not restored')
+    undo(rig, rig.laptop.shell('cat said', 'ann'))
+    have(rig, 'third', 'third')
+
+
+def only_the_lost_replica_goes_back(rig):
+    """The node then returns with newer data, which the undo brings to the instance."""
+    write(rig, 'fourth')
+    homes = {row['instance']: row['agent'] for row in rig.ask('volume ls shop/db')['volumes'] if row['instance']}
+    lost = next(one for one in INSTANCES if homes[one] != 'h1')
+    rig[int(homes[lost][1])].shell('sync')
+    faults.power_cut(rig, homes[lost])
+    eventually(lambda: demand('unavailable' in rig.synod('volume ls shop/db'), 'its node is still there'), 120)
+    printed = rig.synod('backups restore shop/db --yes', user='ann', timeout=200)
+    have(rig, *('second' if one == lost else 'fourth' for one in INSTANCES))
+    faults.repair(rig)
+    rig.wait_until_healthy()
+    eventually(lambda: undo(rig, printed), 60)
+    have(rig, 'fourth', 'fourth')
+
+
+def a_restored_cluster_goes_on_to_its_volumes(rig, repository):
+    """The app needs two nodes, and the second joins last."""
+    password = rig.laptop.read('/root/restic.pw')
+    rig.discard(*rig.nodes)
+    first = rig.boot(4)
+    first.write('/root/restic.pw', password)
+    demand('scheduled backups' in first.shell(f'synod backups restore-cluster {repository}', code=2), 'it has no plan')
+    printed = first.shell(f'synod backups restore-cluster {repository} --yes', timeout=240)
+    rig.log_in(through=4)
+    rig.synod('node set --all-returned', timeout=120)
+    rig.boot(5).shell(re.findall(r'synod join .*', printed)[-1], timeout=240)
+    eventually(lambda: have(rig, 'second', 'second'), 200)
+
+
+def test(rig, check):
+    repository = f'{restic_server.serve(rig).url} --password-file restic.pw'
+    rig.up(control=1, workers=2)
+    rig.apply(APP, user='ann')
+    write(rig, 'first')
+    rig.laptop.shell(f'openssl rand -hex 24 >restic.pw; synod backups enable {repository}', timeout=300)
+    first = rig.ask('backups list shop/db')['snapshots'][0].get('backup')
+    write(rig, 'second')
+    rig.synod('backups now', timeout=300)
+    write(rig, 'third')
+    check('a plan changes nothing', a_plan_changes_nothing, rig, first)
+    check('it outlives the node that reads it, and is undone', it_outlives_its_node_and_is_undone, rig, first)
+    check('only the lost replica goes back', only_the_lost_replica_goes_back, rig)
+    check('a restored cluster goes on to its volumes', a_restored_cluster_goes_on_to_its_volumes, rig, repository)
+
+
+if __name__ == '__main__':
+    sys.exit(sandbox.main(test))
