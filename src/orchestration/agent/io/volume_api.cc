@@ -58,6 +58,11 @@ std::string volumes_document(const Bytes& output) {
                                               {"supersedes", std::move(supersedes)}}));
 }
 
+// A script that was killed may succeed when it is run again.
+http::Response script_failure(const Error& error) {
+  return http::text_response(error.message.contains("killed by signal") ? 503 : 500, error.message);
+}
+
 bool is_copy_id(const std::string& id) {
   return id.size() == 8 && id.find_first_not_of("0123456789abcdef") == std::string::npos;
 }
@@ -133,7 +138,7 @@ void VolumeApi::run(const Script& script, const std::vector<std::string>& argume
   scripts_[number] = *std::move(program);
   scripts_[number]->read([this, number, respond, answer](const Result<Bytes>& output) {
     if (!output) {
-      respond(http::text_response(500, output.error().message));
+      respond(script_failure(output.error()));
     } else if (output->size() >= PipedProgram::piece_size_bytes) {
       respond(http::text_response(500, "this agent has too many volumes to list"));
     } else {
@@ -282,7 +287,7 @@ void VolumeApi::exchange(const http::Request& request, http::Responder responder
   const auto done = [this, to, transfer, id = request.params.at("id"),
                      is_last = request.body.empty()](Result<Bytes> piece) {
     if (!piece) {
-      to->respond(http::text_response(500, piece.error().message));
+      to->respond(script_failure(piece.error()));
       return;
     }
     const bool has_ended = !transfer->is_upload && piece->empty();

@@ -67,8 +67,15 @@ swap_volume() {
   [ ! -e "$3" ] || echo kept
 }
 
+# $1 a copy. A mount has moved along with it, and its files may have other users.
+refuse_if_mounted_below() {
+  ! findmnt --list --noheadings --output TARGET | grep -qF -- "$(pwd -P)/${1#./}/" ||
+    fail "a file system is mounted below $1"
+}
+
 # $1 the volume, $2 the copy. A part of a copy never has its name.
 drop_volume() {
+  refuse_if_mounted_below "$2"
   scratch=${1%/*}/.upload-${2##*-}-$$
   [ ! -e "$2" ] || mv -T -- "$2" "$scratch" || exit
   rm -f -- "meta/volume_namespaces/${2#volumes/}" "meta/volume_owners/${2#volumes/}"
@@ -160,6 +167,7 @@ swap_directory() {
 drop_directory() {
   [ -d "${1%/*}/" ] || return 0
   enter_copies "$1" "$2" '' "$3"
+  refuse_if_mounted_below "$copy"
   rm -rf --one-file-system -- ".synod$3" || exit
   [ -n "$is_mount" ] || rm -rf --one-file-system -- "$copy"
 }
