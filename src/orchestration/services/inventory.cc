@@ -9,6 +9,7 @@
 #include "orchestration/controllers/routes/views.h"
 #include "orchestration/services/apply/prune.h"
 #include "orchestration/services/core/health.h"
+#include "orchestration/services/core/suspensions/suspensions.h"
 #include "orchestration/services/metronome/job_problem.h"
 #include "platform/base/text/utc.h"
 
@@ -228,6 +229,15 @@ conditions::Conditions Inventory::conditions() const {
     if (const std::string app = path.substr(path.empty() ? 0 : 1); apps.apps().contains(app)) {
       all.push_back(
           conditions::make("PortNotPublished", fmt::format("{}: {}", app, why), app, path));
+    }
+  }
+  // Unlike a backup's, this suspension may wait for a node. One that is half done degrades its app.
+  for (const auto& [name, entry] : apps.apps()) {
+    if (const core::Suspension* one = core::active_suspension(entry);
+        one != nullptr && one->reason.starts_with("volume restore") && entry.app.instances != 0) {
+      all.push_back(conditions::make(
+          "AppUnhealthy", fmt::format("app {} is suspended for the {}", name, one->reason), name,
+          "/" + name));
     }
   }
   for (const operations::Summary& one : applies.summaries()) {
