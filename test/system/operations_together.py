@@ -108,7 +108,7 @@ def start_ends_a_half_done_restore(scene):
     hold(scene)
     restore = start(scene, 'volume', 'restore', 'db.1', scene.backup + '.3', '--yes')
     wait_for('db.1 to stop', lambda: scene.tasks('db')[0]['phase'] == 'stopping')
-    upload = next(scene.hold.parent.glob('a?/persistent/synod/.upload-*'))
+    upload = next(scene.hold.parent.glob('a?/persistent/synod/db.1.*@set-aside-*'))
     upload.rename(upload.with_name('.lost'))
     scene.hold.unlink()
     expect('the restore', outcome(restore), 'only part of the work')

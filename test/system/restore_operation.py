@@ -8,7 +8,7 @@ from machines.checks import demand, eventually
 INSTANCES = 'shop/db.1', 'shop/db.2'
 APP = {'id': '/shop/db', 'instances': 2, 'taskKillGracePeriodSeconds': 120, 'labels': {'backup.znodes': '/shop/db'},
        'constraints': [['hostname', 'MAX_PER', '1']],
-       'cmd': 'trap "touch data/stopping; while [ -e data/hold ]; do sleep 0.2; done; exit" TERM; sleep 7840 & wait',
+       'cmd': 'trap "while [ -e data/hold ]; do sleep 0.2; done; exit" TERM; sleep 7840 & wait',
        'container': {'type': 'MESOS', 'volumes': [{'containerPath': 'data', 'mode': 'RW', 'persistent': {'size': 10}}]}}
 VOLUMES = '/var/lib/synod/agent/persistent/synod/shop_db.*.data'
 
@@ -19,7 +19,7 @@ def inside(rig, instance, script):
 
 def write(rig, word):
     for instance in INSTANCES:
-        inside(rig, instance, f'echo {word} >data/rows; rm -f data/stopping')
+        inside(rig, instance, f'echo {word} >data/rows')
     rig.synod(f'zk set -c /shop/db {word}')
 
 
@@ -42,13 +42,15 @@ def it_outlives_its_node_and_is_undone(rig, first):
     """The node that reads the repository restarts while the instances stop."""
     inside(rig, 'shop/db.1', 'touch data/hold')
     rig.laptop.shell(f'synod backups restore shop/db --backup {first} --yes >said 2>&1 && touch succeeded &', 'ann')
-    inside(rig, 'shop/db.1', 'ls data/stopping')
-    demand(rig.ask('status')['health']['state'] != 'Healthy', 'the cluster is Healthy')
+    eventually(lambda: demand('suspended for the volume restore' in rig.laptop.attempt('synod status').stdout,
+                              'status does not say so'), 90)
+    state = rig.ask('status')['health']['state']
     rig[1].shell('systemctl restart synod-agent')
     for node in rig.nodes:
         node.shell(f'rm -f {VOLUMES}/hold')
     eventually(lambda: rig.laptop.shell('cat said; test -e succeeded', 'ann'), 200)
     have(rig, 'first', 'first')
+    demand(state != 'Healthy', 'the cluster was Healthy meanwhile')
     demand(rig.synod('zk get /shop/db 2>/dev/null').strip() == 'first', 'its znode is not restored')
     undo(rig, rig.laptop.shell('cat said', 'ann'))
     have(rig, 'third', 'third')

@@ -6,7 +6,6 @@ a fault, which strikes while their commands are held. `--seed N` plays one seed 
 """
 import argparse
 import contextlib
-import json
 import os
 import pathlib
 import random
@@ -50,7 +49,7 @@ class Seed:
     def __init__(self, world, number):
         self.world, self.number, self.dice = world, number, random.Random(number)
         self.name = f'seed{number}'
-        self.kinds = self.dice.sample(KINDS, self.dice.choice((1, 2, 2)))
+        self.kinds = self.dice.sample(world.kinds, self.dice.choice((1, 2, 2)))
         self.hold = world.scratch / 'holds' / self.name
         self.file = world.scratch / f'{self.name}.tar'
         self.is_live = self.dice.random() < 0.3
@@ -77,7 +76,7 @@ class Seed:
                 if kind == 'mount point':
                     run('mount', '--bind', tempfile.mkdtemp(dir=self.world.scratch / 'host'), str(outside))
                 volumes.append({'hostPath': str(outside), 'containerPath': inside, 'mode': 'RW'})
-        call(self.world.cluster.addresses('master')[0], 'POST', '/v2/apps', {
+        call(self.world.cluster.addresses('services')[0], 'POST', '/v2/apps', {
             'id': '/' + self.name, 'cpus': 0.01, 'mem': 32, 'taskKillGracePeriodSeconds': 600,
             'env': {'SEED_OF': str(self.hold)}, 'container': {'type': 'DOCKER', 'docker': docker, 'volumes': volumes},
             'cmd': 'trap "while [ -e /hold/stop ]; do sleep 0.3; done; exit" TERM; sleep 86400 & wait'})
@@ -99,7 +98,7 @@ class Seed:
         task = wait_for(f'seed {self.number} ({self.story}) to run', self.task, 180, 0.3)
         return {(kind, path): facts for kind in self.kinds
                 for path, facts in tree_of(pathlib.Path(f'/proc/{task}/root{self.mount_of(kind)}')).items()
-                if not path.parts[0].startswith('.synod@')}
+                if not str(path).startswith('.synod@')}
 
     def on_host(self, kind):
         patterns = {'persistent': f'a?/persistent/synod/{self.name}.1.*.own', 'named': f'a?/volumes/{self.name}_named',
@@ -116,6 +115,7 @@ class Seed:
             top = self.on_host(kind) / folder
             top.mkdir()
             self.changing += [(kind, path.relative_to(top.parent)) for path in draw_tree(self.dice, top, mounts)[:2]]
+        self.expires &= not mounts  # a copy with a mount below is never deleted
         return bool(mounts)
 
     def change_files(self):
@@ -171,8 +171,8 @@ class Seed:
 
 
 class World:
-    def __init__(self, cluster, scratch):
-        self.cluster, self.scratch, self.images = cluster, scratch, {}
+    def __init__(self, cluster, scratch, kinds):
+        self.cluster, self.scratch, self.kinds, self.images = cluster, scratch, kinds, {}
         for has_volume in False, True:
             self.images[has_volume] = str(scratch / f'layout-{has_volume:d}')
             config = {'Cmd': ['/bin/sh'], 'Volumes': {'/image': {}} if has_volume else {}}
@@ -266,7 +266,7 @@ class World:
         restarted = [one for one in seeds if one.write(folder)]
         tasks = {one: one.task() for one in restarted}
         for one in restarted:
-            call(self.cluster.addresses('master')[0], 'POST', f'/v2/apps/{one.name}/restart?force=true', {})
+            call(self.cluster.addresses('services')[0], 'POST', f'/v2/apps/{one.name}/restart?force=true', {})
         for one in restarted:
             wait_for(f'seed {one.number} to restart', lambda: one.task() not in (None, tasks[one]), 120, 0.3)
 
@@ -303,11 +303,10 @@ class World:
 
 
 def unmount_below(*places):
-    mounts = json.loads(subprocess.check_output(['findmnt', '--json', '--list', '--output', 'TARGET,SOURCE'],
-                                                errors='surrogateescape'), strict=False)['filesystems']
-    for mount in reversed(mounts):
-        if mount['target'].startswith(tuple(f'{one}/' for one in places)) and 'seed' in mount['target']:
-            subprocess.run(['umount', '--lazy', '--no-canonicalize', mount['target']], check=False, capture_output=True)
+    for line in reversed(pathlib.Path('/proc/self/mountinfo').read_bytes().splitlines()):
+        target = os.fsdecode(re.sub(rb'\\(\d{3})', lambda escape: bytes([int(escape[1], 8)]), line.split(b' ')[4]))
+        if target.startswith(tuple(f'{one}/' for one in places)) and (b' below ' in line or '/host/' in target):
+            run('umount', '--lazy', '--no-canonicalize', target)
 
 
 def main():
@@ -316,6 +315,7 @@ def main():
     parser.add_argument('--seeds', type=int, default=BATCH)
     parser.add_argument('--first', type=int, default=0)
     parser.add_argument('--seed', type=int)
+    parser.add_argument('--kinds', nargs='+', choices=KINDS, default=KINDS)
     options = parser.parse_args()
     try:
         if os.geteuid() != 0:
@@ -335,7 +335,7 @@ def main():
             if why := why_no_images(cluster.addresses('agent')):
                 print(f'skipped: {why}')
                 return 77
-            world = World(cluster, scratch)
+            world = World(cluster, scratch, options.kinds)
             for batch in sorted({number // BATCH for number in numbers}):
                 world.play([number for number in numbers if number // BATCH == batch])
     return 0

@@ -101,7 +101,7 @@ def a_restore_sets_newer_data_aside(cluster, apps):
     try:
         wait_for('the loss of a1', lambda: agent_row(cluster, 'a1')['state'] == 'unreachable', timeout=90, interval=0.5)
         for app in apps:
-            expect('no consent', app.volume('restore', app.file, code=2), 'may still be running.*set aside.*--yes')
+            expect('no consent', app.volume('restore', app.file, code=2), '(?s)may still be running.*set aside.*--yes')
             app.volume('restore', app.file, '--yes')
     finally:
         os.kill(pid, signal.SIGCONT)
