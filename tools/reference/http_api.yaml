@@ -556,7 +556,8 @@ groups:
       app: string Only the volumes of this app.
       sizes: boolean `false` leaves out the sizes, and waits for no silent agent.
       targets: boolean Also list what scheduled backups copy.
-      around: string With `targets`, only those with these names (one in each line), and what is linked to them.
+      around: string With `targets`, only those with these names (one in each line), and what is linked to them. `*` lists all targets, and asks no agent.
+      credentials: boolean `true` adds the login of its super user, for an owner of `/`.
       target: string An app, project, volume or id.
       agent_id: string The volume's agent.
       volume: string The volume's `path`.
@@ -571,7 +572,7 @@ groups:
       force: boolean For an ensemble that is being deleted, `true` stops waiting for its agents.
     routes:
       GET /synod/v1/ensembles: {at: {scheduler: see}, does: List managed ensembles}
-      GET /synod/v1/ensembles/{id}: {at: {scheduler: see}, does: 'Get an ensemble''s state, addresses and members'}
+      GET /synod/v1/ensembles/{id}: {at: {scheduler: see}, does: 'Get an ensemble''s state, addresses and members', query: [credentials]}
       PUT /synod/v1/ensembles/{id}:
         at: {scheduler: change}
         does: Create or replace an ensemble's definition
@@ -610,7 +611,7 @@ groups:
         body: {kind!: backup|restore|import|move|remove, app: string, instance: integer, agent_id: string, volume: string,
                path: string, live: boolean, 'yes': boolean, force: boolean, manifest: object, only: [string],
                volume_id: string, host_paths: boolean, restricted: boolean, if_stopped: boolean,
-               with_instances: [string], with_volumes: [string], held: [string], queue: boolean}
+               with_instances: [string], with_volumes: [string], held: [string], queue: boolean, restore: object}
       GET /synod/v1/volume-operations/{id}: {at: {scheduler: change}, does: Get an operation}
       POST /synod/v1/volume-operations/{id}:
         {internal: true, at: {scheduler: change}, does: Send or receive a piece of its data, query: [piece], body: bytes, gives: {200: bytes}}
@@ -645,6 +646,12 @@ groups:
         {internal: true, at: {agent: read /}, does: Commit an upload}
       DELETE /synod/v1/volumes/transfers/{id}:
         {internal: true, at: {agent: read /}, does: Abandon a transfer}
+      POST /synod/v1/volumes/transfers/copies/{id}:
+        {internal: true, at: {agent: read /}, does: Keep an upload as a copy beside its volume}
+      PUT /synod/v1/volumes/transfers/copies/{id}:
+        {internal: true, at: {agent: read /}, does: Swap a copy with its volume}
+      DELETE /synod/v1/volumes/transfers/copies/{id}:
+        {internal: true, at: {agent: read /}, does: Delete a copy}
       POST /synod/v1/pulls:
         {internal: true, at: {agent: read /}, does: Begin to pull an image,
          note: 'It needs `own` on `/`; through a master, `change` on `group`.'}

@@ -9,7 +9,11 @@
 #include "cli/duties/app_backup.h"
 #include "cli/duties/backup_plan.h"
 #include "cli/duties/content_backup.h"
-#include "cli/duties/volume_restore.h"
+#include "cli/duties/ensemble_backup.h"
+#include "cli/duties/repository_restore.h"
+#include "cli/duties/stateful_apps.h"
+#include "platform/access/digest.h"
+#include "platform/ports/entropy.h"
 #include "server/config/escaped_output.h"
 #include "server/config/flags.h"
 #include "server/config/secret_file.h"
@@ -41,42 +45,55 @@ class BackupRun {
       return json::Value::object({{"repository_id", id}});
     }
     SYNOD_TRY(stage_password(snapshots));
+    // A restored cluster has the counter of its backup, and the repository may have later ones.
+    repository_.number = order["run"].as_int();
+    for (const Repository::Snapshot& one : snapshots) {
+      repository_.number = std::max(repository_.number, one.number + 1);
+    }
     SYNOD_TRY_ASSIGN(const SavedContent content, save_cluster(snapshots));
     SYNOD_TRY_ASSIGN(json::Value plan, plan_backups(session_, target_));
     for (const auto& [path, what] : content.problems) {
       plan.set("unprotected", json::Value(plan["unprotected"]).set(path, what));
     }
-    return plan;
+    return plan.set("number", repository_.number);
   }
 
   Result<json::Value> run_job(const json::Value& order, const json::Value& job) {
     if (job["kind"].as_string() == "prune") {
       SYNOD_TRY(order["abandoned"].items().empty() ? Status()
                                                    : repository_.unlock(order["abandoned"], true));
-      SYNOD_TRY(repository_.prune(order["keep_s"].as_int()));
+      SYNOD_TRY(repository_.prune(order["keep_s"].as_int(), order["every_s"].as_int(86'400)));
       return json::Value::object();
     }
-    SYNOD_TRY_ASSIGN(const bool has_resumed,
-                     back_up_app(session_, target_, paths_.master_socket, repository_,
-                                 json::Value(job).set("quotas", order["quotas"])));
-    return json::Value::object({{"resumed", json::Value::Array(has_resumed ? 1 : 0, job["path"])}});
+    repository_.number = job["run"].as_int();
+    SYNOD_TRY_ASSIGN(const json::Value ensembles, team_ensembles(session_, target_));
+    if (const std::string name(job["path"].as_string().substr(1)); !ensembles[name].is_null()) {
+      return back_up_ensemble(session_, target_, repository_, name, order["quotas"]);
+    }
+    return back_up_app(session_, target_, paths_.master_socket, repository_,
+                       json::Value(job).set("quotas", order["quotas"]));
   }
 
  private:
-  // The super user's password. Only the first node has it, so each snapshot takes it from the one
-  // before. That also tells this cluster's repository from another's.
+  // The super user's password, for a restored cluster. Only the first node has it, so each snapshot
+  // takes it from the one before. That also tells this cluster's repository from another's.
   Status stage_password(const std::vector<Repository::Snapshot>& snapshots) {
     const std::string staged = repository_.path_of(super_member);
-    const auto last = std::ranges::find(snapshots, "", &Repository::Snapshot::app);
-    SYNOD_TRY(last == snapshots.end() ? write_secret(staged, read_secret(paths_.super))
-                                      : repository_.fetch(*last, super_member));
-    if (registry_login(credentials_in(read_secret(staged))) != read_secret(paths_.login)) {
-      return Error{ErrorCode::refused,
-                   last == snapshots.end()
-                       ? "the first backup needs this cluster's password in " + paths_.super
-                       : "the repository has the backups of another cluster"};
+    const std::string login = read_secret(paths_.login);
+    const auto fits = [&login](const std::string& super) {
+      return registry_login(credentials_in(super)) == login;
+    };
+    if (const auto last = std::ranges::find(snapshots, "", &Repository::Snapshot::app);
+        last != snapshots.end()) {
+      SYNOD_TRY(repository_.fetch(*last, super_member));
+      return fits(read_secret(staged))
+                 ? Status()
+                 : Error{ErrorCode::refused, "the repository has the backups of another cluster"};
     }
-    return {};
+    const std::string own = read_secret(paths_.super);
+    return write_secret(
+        staged,
+        fits(own) ? own : super_for_login(login, to_string(session_.lane().entropy().uuid())));
   }
 
   Result<SavedContent> save_cluster(const std::vector<Repository::Snapshot>& snapshots) {
@@ -98,41 +115,71 @@ class BackupRun {
   Repository& repository_;
 };
 
-Result<json::Value> run_reading_job(Session& session, const Target& target, const NodePaths& paths,
-                                    const json::Value& order) {
-  const std::string_view kind = order["job"]["kind"].as_string();
-  const json::Value request = json::parse(order["job"]["request"].as_string()).value_or({});
+RestoreChoice choice_in(const json::Value& request) {
   RestoreChoice choice;
   choice.before = request["time"].as_string();
-  choice.yes = request["yes"].as_bool();
-  choice.only_lost = request["lost"].as_bool();
-  choice.is_job = true;
+  choice.backup = request["backup"].as_string();
   choice.is_restricted = request["restricted"].as_bool(true);
   for (const json::Value& path : request["paths"].items()) {
     if (path.as_string() != "/") {
       choice.apps.emplace_back(path.as_string().substr(1));
     }
   }
-  SYNOD_TRY(check_choice(choice));
-  SYNOD_TRY_ASSIGN(const OpenRepository source,
-                   open_repository(session, order, paths.backups, choice.before));
+  RestoreOptions& options = choice.options;
+  options.yes = request["yes"].as_bool();
+  options.lost = request["lost"].as_bool() || choice.apps.empty();
+  options.all = !options.lost;
+  options.keep = Duration::seconds(request["keep_replaced_s"].as_int(options.keep.millis() / 1000));
+  options.id = access::to_hex(access::sha256(request["id"].as_string())).substr(0, 8);
+  return choice;
+}
+
+// A job that waits for longer would hold up the restores that users ask for.
+bool have_nodes_returned(Session& session, const Target& target) {
+  for (int round = 0; round < 5 && session.wait(Duration::seconds(2)); ++round) {
+    if (const auto data = stored_data(session, target); data && !data->awaits_nodes) {
+      return true;
+    }
+  }
+  return false;
+}
+
+Result<json::Value> run_reading_job(Session& session, const Target& target, const NodePaths& paths,
+                                    const json::Value& order) {
+  const std::string_view kind = order["job"]["kind"].as_string();
+  const json::Value request = json::parse(order["job"]["request"].as_string()).value_or({});
+  const RestoreChoice choice = choice_in(request);
+  const bool follows_cluster = request["after_cluster"].as_bool();
+  if (follows_cluster && !have_nodes_returned(session, target)) {
+    return json::Value::object({{"waits", true}});
+  }
+  const Status valid = check_choice(choice);
+  const auto source =
+      valid ? open_repository(session, order, paths.backups, choice) : valid.error();
+  if (kind == "restore") {
+    json::Value lines = json::Value::array();
+    const auto say = [&lines](const std::string& line) {
+      if (lines.items().size() < result_rows_max) {
+        lines.push(line);
+      }
+    };
+    const Status done =
+        source ? restore_apps(session, target, *source, choice, say) : source.error();
+    const ErrorCode code = done ? ErrorCode::internal : done.error().code;
+    return json::Value::object(
+        {{"lines", lines},
+         {"problem", problem_line(done)},
+         {"usage", code == ErrorCode::invalid_argument},
+         {"waits", follows_cluster && (!source || code == ErrorCode::full)}});
+  }
+  SYNOD_TRY(source ? Status() : source.error());
   if (kind == "verify") {
-    return verify_backups(session, source);
+    return verify_backups(session, *source);
   }
-  if (kind == "list") {
-    json::Value::Array rows = list_backups(source, choice)["snapshots"].items();
-    const bool has_more = rows.size() > result_rows_max;
-    rows.resize(std::min(rows.size(), result_rows_max));
-    return json::Value::object({{"snapshots", rows}, {"more", has_more}});
-  }
-  json::Value lines = json::Value::array();
-  const Status done =
-      restore_apps(session, target, source, choice, [&lines](const std::string& line) {
-        if (lines.items().size() < result_rows_max) {
-          lines.push(line);
-        }
-      });
-  return json::Value::object({{"lines", lines}, {"problem", problem_line(done)}});
+  json::Value::Array rows = list_backups(*source, choice)["snapshots"].items();
+  const bool has_more = rows.size() > result_rows_max;
+  rows.resize(std::min(rows.size(), result_rows_max));
+  return json::Value::object({{"snapshots", rows}, {"more", has_more}});
 }
 
 // Once its agent has restarted, the job counts as failed, and another may take its place.
