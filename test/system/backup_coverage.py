@@ -5,7 +5,6 @@ import sys
 from backup_moments import DUMPS, inside
 from machines import faults, restic_server, sandbox
 from machines.checks import demand, eventually
-from machines.manual import advice
 
 ENSEMBLE = {'id': '/shop/zk', 'ensemble': {'members': 1}}
 # The rig's clock does not reach a program in Go. This gives restic the time of its machine.
@@ -32,7 +31,8 @@ def zk(rig, words, **more):
 def data_without_a_backup_is_a_warning(rig):
     eventually(lambda: demand('of shop/db, shop/log, shop/zk has' in str(causes(rig, 'BackupMissing')),
                               causes(rig, 'BackupMissing')), 90, 2)
-    demand('shop/zk' in advice.findings(rig)['backup']['text'], advice.findings(rig))
+    failed = [one['text'] for one in rig.ask('doctor', 60)['checks'] if not one['ok']]
+    demand('shop/zk has no scheduled backup' in str(failed), failed)
 
 
 def a_lone_command_is_rejected(rig):

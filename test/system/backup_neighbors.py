@@ -40,12 +40,13 @@ def a_cordoned_node_keeps_its_app_running(rig):
 
 
 def an_upload_holds_no_volume_of_another_team(rig):
-    """The import runs tar once it has begun."""
-    rig.laptop.write('/srv/bin/tar', """#!/bin/sh -e
+    """The import runs gzip once it has begun."""
+    rig.laptop.write('/srv/bin/gzip', """#!/bin/sh -e
         su - pia -c 'synod volume backup pay/db db.tar' >&2
-        exec /bin/tar "$@" """)
-    rig.laptop.shell('cd /srv; mkdir new; echo shop >new/f; chmod +x bin/tar; '
-                     'PATH=/srv/bin:$PATH synod volume import data new --for /shop --yes; test -e ~pia/db.tar')
+        exec /bin/gzip "$@" """)
+    rig.laptop.shell('cd /srv; mkdir new; echo shop >new/f; tar -czf new.tgz -C new .; chmod +x bin/gzip; '
+                     'PATH=/srv/bin:$PATH synod volume import data new.tgz --for /shop --yes; '
+                     'test -e ~pia/db.tar')
 
 
 def a_node_that_returns_keeps_its_data(rig):

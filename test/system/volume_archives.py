@@ -21,7 +21,8 @@ import tempfile
 from namespaces import Unavailable, enter, run
 from volume_export import applied
 
-NAMES = ['a', 'a.b', 'a b', '-x', 'new\nline', 'é', 'e\u0301', '\udcff', 'n' * 60, 'm' * 200, '\n21 hdrcharset=BINARY\n']
+NAMES = ['a', 'a.b', 'a b', '-x', 'new\nline', 'é', 'e\u0301', '\udcff', 'n' * 60, 'm' * 200,
+         '\n21 hdrcharset=BINARY\n']
 ACL = struct.pack('<I', 2) + b''.join(struct.pack('<HHI', *entry) for entry in (
     (1, 7, 2**32 - 1), (2, 6, 70001), (4, 4, 2**32 - 1), (16, 6, 2**32 - 1), (32, 0, 2**32 - 1)))
 CREATE = ['tar', '-c', '--format=pax', '--sparse', '--numeric-owner', '--xattrs', '--xattrs-include=*', '--acls', '.']
@@ -207,7 +208,8 @@ def a_team_gains_no_privilege(synod, scratch):
     archive = archive_of(('shell', {'mode': 0o6755, 'pax_headers': attributes}),
                          ('null', {'type': tarfile.CHRTYPE, 'devmajor': 1, 'devminor': 3}))
     code, tree = extraction(synod, 'extract-untrusted', archive, scratch)
-    assert (code, {*tree}, tree['shell'][0], tree['shell'][4]) == (0, {'.', 'shell'}, '0o100755', {'user.a': b'1'}), tree
+    assert (code, {*tree}) == (0, {'.', 'shell'}), tree
+    assert (tree['shell'][0], tree['shell'][4]) == ('0o100755', {'user.a': b'1'}), tree
 
 
 def a_trial_fails_where_a_restore_does(synod, scratch):
