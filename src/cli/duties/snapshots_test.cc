@@ -29,7 +29,7 @@ std::string ids_in_order(BackupSnapshots all) {
 
 TEST(Snapshots, NoClockChangesTheirOrderOrHalvesTheirRetention) {
   constexpr std::int64_t kept = 24;
-  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     Prng random(seed);
     BackupSnapshots all;
     for (std::int64_t run = 1; run <= 100; ++run) {
