@@ -214,6 +214,7 @@ class Together(Year):
         self.give_certificate(desk)
         self.prepare_agent(desk, '--resources=cpus:4')  # room for the work of three
         synod(desk, 'cluster', 'restore', '/root/cluster.backup', '--auth', self.auth, '--yes', within=60)
+        synod(desk, 'acl', 'confirm')
         synod(desk, 'node', 'set', '--all-returned', within=60)
         self.configure(desk)
         eventually(lambda: self.site.shell('pia', 'synod stop pay/ledger'))

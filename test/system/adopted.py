@@ -197,6 +197,8 @@ class Adoption:
         try:
             new.run('cluster', 'restore', file, '--yes', f'--base-port={new.base_port}',
                     f'--auth=file://{self.c.directory}{"/tls" * self.secure}/registry')
+            if self.secure:
+                new.run('acl', 'confirm', f'--master={new.directory}/m1/master.sock')
             wait_for('the advice', lambda: f'release --force {NAME}' in new.run('status').stdout, interval=0.3)
             out = new.run('ensemble', 'release', '--timeout=3s', NAME, check=False)
             expect('without --force', (out.returncode, '--force' in out.stderr), (4, True))

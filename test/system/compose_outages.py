@@ -96,7 +96,7 @@ def uploads_are_restored_with_the_cluster(rig):
     rig.discard(*rig.nodes)
     first = rig.boot(3)
     first.write('/root/restic.pw', 'word')
-    first.shell(f'synod backups restore-cluster {repository} --yes', timeout=240)
+    first.shell(f'synod backups restore-cluster {repository} --yes; synod acl confirm', timeout=240)
     first.shell('synod node set --all-returned --master /var/lib/synod/master/master.sock', timeout=120)
     rig.log_in(through=3)
     project.user = 'root'

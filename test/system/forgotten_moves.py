@@ -69,7 +69,7 @@ def test(rig, check):
     rig[1].copy('/root/saved', rig[4])
     rig[1].copy('/etc/synod/joined.super', rig[4], '/root/super')
     rig.discard(rig[1])
-    said = rig[4].shell('synod cluster restore saved --auth file:///root/super --yes')
+    said = rig[4].shell('synod cluster restore saved --auth file:///root/super --yes; synod acl confirm')
     rig.log_in(through=4)
     rig.note_tokens(said)
     for number in 2, 3:

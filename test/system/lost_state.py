@@ -61,6 +61,7 @@ def nothing_survives(rig):
     first.shell('cp /etc/synod/joined.super /root/')
     at_once(lambda node: node.shell('synod leave --now --lose-data'), rig.nodes)
     first.shell(f'synod cluster restore /root/last.backup --auth file:///root/joined.super --ip {first.address} --yes')
+    first.shell('synod acl confirm')
     eventually(lambda: rig.synod('secret ls | grep /shop/key'))
 
 

@@ -179,6 +179,7 @@ class Year:
         self.nodes = [self.desk]
         self.give_certificate(self.desk)
         synod(self.desk, 'cluster', 'restore', '/root/cluster.backup', '--auth', self.auth, '--yes', within=30)
+        synod(self.desk, 'acl', 'confirm')
         synod(self.desk, 'node', 'set', '--all-returned', within=60)
         synod(self.desk, 'volume', 'restore', 'shop/db', '/root/db.tar', '--yes', within=60)
 

@@ -136,6 +136,7 @@ def the_backup_is_restored(shop: Shop) -> None:
         shop.directory = new.directory
         shop.run('cluster', 'restore', shop.scratch + '/backup', f'--auth=file://{old}/tls/registry',
                  f'--base-port={new.base_port}', '--yes', who='olga')
+        new.run('acl', 'confirm', f'--master={new.directory}/m1/master.sock')
         shop.run('node', 'set', '--all-returned', who='olga')
         shop.start_ingress()
         shop.run('volume', 'restore', 'shop/db', shop.scratch + '/db.tar', '--yes', who='olga')

@@ -82,7 +82,7 @@ def test(rig, check):
     rig[1].copy('/root/saved', new)
     rig[1].copy('/etc/synod/joined.super', new, '/root/super')
     rig.discard(rig[1])
-    said = new.shell('synod cluster restore saved --auth file:///root/super --yes')
+    said = new.shell('synod cluster restore saved --auth file:///root/super --yes; synod acl confirm')
     rig.log_in(through=4)
     rig.note_tokens(said)
     later = Ledger(rig, '/shop/later')

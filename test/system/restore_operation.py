@@ -79,7 +79,7 @@ def a_restored_cluster_goes_on_to_its_volumes(rig, repository):
     first = rig.boot(4)
     first.write('/root/restic.pw', password)
     demand('scheduled backups' in first.shell(f'synod backups restore-cluster {repository}', code=2), 'it has no plan')
-    printed = first.shell(f'synod backups restore-cluster {repository} --yes', timeout=240)
+    printed = first.shell(f'synod backups restore-cluster {repository} --yes; synod acl confirm', timeout=240)
     rig.log_in(through=4)
     rig.synod('node set --all-returned', timeout=120)
     rig.boot(5).shell(re.findall(r'synod join .*', printed)[-1], timeout=240)

@@ -59,7 +59,7 @@ def run(synod, folder):
         new = Cluster(synod)
         try:
             printed = new.run('cluster', 'restore', f'{folder}/backup', f'--auth=file://{old.directory}/tls/registry',
-                              f'--base-port={new.base_port}').stdout
+                              f'--base-port={new.base_port}', '--yes').stdout
             others = {'a token': {'Authorization': f'Bearer {kept["token"]}'},
                       'a password': by_password('ann', PASSWORD)}
             revoked = {'Authorization': f'Bearer {leaked["token"]}'}

@@ -37,7 +37,7 @@ def recovery_names_the_newest_survivor(rig):
 
 def a_worker_keeps_its_volume_through_a_restore(rig):
     rig.discard(rig[1], rig[2], rig[3])
-    said = rig[5].shell('synod cluster restore saved --auth file:///root/super --yes')
+    said = rig[5].shell('synod cluster restore saved --auth file:///root/super --yes; synod acl confirm')
     demand('workers that survived' in said, said)
     rig.log_in(through=5)
     rig.note_tokens(said)

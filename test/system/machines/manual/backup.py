@@ -36,6 +36,7 @@ def the_whole_cluster_is_lost(rig, page, check):
     rig.discard(first, worker)
 
     printed = page.type(new, 'synod cluster restore FILE', FILE='saved', OLD_PASSWORD=password)
+    page.type(new, 'synod acl confirm')
     rig.log_in(through=3)
     other.shell(advice.advised(printed, 'synod join'))
     other.shell('systemctl enable --now synod-ingress')

@@ -44,6 +44,7 @@ def destroy_and_restore(rig, page, server, numbers, code=0):
     at_once(lambda machine: machine.shell(advice.advised(printed, 'synod join'), timeout=240), others)
     first.shell(page.command('synod node set --all-returned --master /var/lib/synod/master/master.sock'), timeout=120)
     printed = page.type(first, 'synod backups restore REPOSITORY', code, REPOSITORY=server.url)
+    page.type(first, 'synod acl confirm')
     rig.log_in(through=first.number)
     return printed
 
