@@ -1,4 +1,4 @@
-"""A restore from the repository is previewed, outlives the node that reads it, takes only what is lost, and is undone."""
+"""A scheduled backup's restore is previewed, outlives its node, takes only what is lost, and is undone."""
 import re
 import sys
 

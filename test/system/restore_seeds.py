@@ -297,7 +297,7 @@ class World:
         self.cluster.run('delete', '--wipe', *(one.name for one in seeds), timeout=180)
         unmount_below(self.cluster.directory, self.scratch)
         for place in pathlib.Path(self.cluster.directory), self.scratch:
-            for pattern in '*.tar', 'host/*', 'a?/volumes/seed*/*', 'a?/persistent*/*/seed*/*', 'a?/persistent.leaving/*/*':
+            for pattern in '*.tar', 'host/*', 'a?/volumes/seed*/*', 'a?/persistent/*/seed*/*', 'a?/*.leaving/*/*':
                 for path in place.glob(pattern):
                     shutil.rmtree(path) if path.is_dir() else path.unlink()
 

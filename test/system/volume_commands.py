@@ -82,7 +82,7 @@ def is_saved_and_moved(app: App) -> None:
     app.has_started(2)
 
     for verb in 'backup', 'restore':
-        expect(f'synod {verb} APP', app.cluster.run(verb, app.name, check=False).stderr, f'volume {verb} {app.name} FILE')
+        expect(f'{verb} APP', app.cluster.run(verb, app.name, check=False).stderr, f'volume {verb} {app.name} FILE')
     expect('a restore over data', app.volume('restore', app.file, code=2), 'pass --yes')
     with open(app.file, 'rb') as good, open(app.file + '.bad', 'wb') as bad:
         whole = bytearray(good.read())

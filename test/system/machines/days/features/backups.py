@@ -103,6 +103,7 @@ class Backups(Feature):
             node = self.rig.boot(5)
             sftp_server.admit(self.rig, node)
             self.rig.laptop.copy('/root/restic.pw', node)
-            node.shell(f'synod backups restore-cluster {self.access} --time {when} --yes; synod acl confirm', timeout=300)
+            node.shell(f'synod backups restore-cluster {self.access} --time {when} --yes; synod acl confirm',
+                       timeout=300)
             self.judge_restored('the cluster', when, written, eventually(lambda: node.shell('synod zk ls /writes')))
             eventually(lambda: node.shell(f'SYNOD_TOKEN={self.rig.tokens["admin"]} synod inspect shop/db'))
