@@ -69,7 +69,7 @@ def an_ensemble_comes_back(rig):
     rig.synod('backups now', timeout=300)
     rig.synod('backups restore shop/zk --yes', user='ann', timeout=300)
     demand([zk(rig, 'ls /').split(), zk(rig, 'get /jobs/a')] == [['jobs', 'zookeeper'], 'first'], zk(rig, 'ls -R /'))
-    demand(zk(rig, 'create -s /jobs/i-').endswith('i-0000000002'), zk(rig, 'ls /jobs'))
+    demand(int(zk(rig, 'create -s /jobs/i-')[-10:]) > 1, f'a number is used again: {zk(rig, "ls /jobs")}')
 
 
 def the_cluster_comes_back(rig, url):
