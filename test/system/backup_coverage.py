@@ -78,7 +78,7 @@ def the_cluster_comes_back(rig, url):
     first = rig.boot(3)
     first.write('/root/restic.pw', password)
     first.shell(f'cd; synod backups restore-cluster {url} --password-file restic.pw --yes', timeout=300)
-    first.shell('synod acl confirm')
+    first.shell('synod acl confirm', timeout=120)
     first.shell('synod zk create /kept --auth digest:$(cat /etc/synod/joined.super); synod cluster backup /root/again')
     rig.log_in(through=3)
     demand('shop/db' in rig.synod('ps'), 'it has no apps')
