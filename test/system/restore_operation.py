@@ -41,7 +41,7 @@ def a_plan_changes_nothing(rig, first):
 def it_outlives_its_node_and_is_undone(rig, first):
     """The node that reads the repository restarts while the instances stop."""
     inside(rig, 'shop/db.1', 'touch data/hold')
-    rig.laptop.shell(f'synod backups restore shop/db --backup {first} --yes >said 2>&1 && touch succeeded &', 'ann')
+    rig.laptop.shell(f'(synod backups restore shop/db --backup {first} --yes && touch succeeded) >said 2>&1 &', 'ann')
     eventually(lambda: demand('suspended for the volume restore' in rig.laptop.attempt('synod status').stdout,
                               'status does not say so'), 90)
     state = rig.ask('status')['health']['state']
