@@ -17,7 +17,7 @@ services:
     labels: {backup.command: "cd /state; mv file dump", backup.restore-command: "cd /state; cp dump file"}
 volumes: {media: {}}
 '''
-PLACES = [('app', '/media'), ('app', '/uploads'), ('db', '/db'), ('two', '/state')]
+PLACES = [('app', '/media'), ('app', '/uploads'), ('app', '/films'), ('db', '/db'), ('two', '/state')]
 
 
 def write(rig, word):
@@ -68,7 +68,6 @@ def test(rig, check):
     write(rig, 'first')
     printed = rig.synod(f'backups enable {sftp_server.serve(rig)}', timeout=300)
     print(printed)
-    check('a directory without a backup is named', demand, '/srv/films' in printed, printed)
     check('each service of a directory makes its dump', rig[2].shell, 'test -e /srv/blog/state/dump')
     check('the project goes back', goes_back, rig)
     check('it is saved and restored while it is down', is_saved_while_down, rig, compose)

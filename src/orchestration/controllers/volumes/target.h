@@ -90,7 +90,9 @@ struct Situation {
   }
   bool may(access::Right right, const std::string& place) const;
   DirectoryRule rule_of(const AppVolume& directory) const {
-    return rule_for(core, pass, !is_restricted(), is_in_project, directory);
+    DirectoryRule rule = rule_for(core, pass, !is_restricted(), is_in_project, directory);
+    rule.is_default |= directory.writes && request.kind != Kind::move;
+    return rule;
   }
   // Those of the request's `with_instances` whose apps exist.
   std::vector<Mounter> companions() const;
