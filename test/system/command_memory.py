@@ -55,6 +55,12 @@ def commands_have_their_own_memory(cluster, image):
         wait_for('its cgroups go', lambda before=before: not cgroups_of(before), TIMEOUT, 0.2)
 
 
+def a_full_tmpfs_can_be_emptied(cluster, image):
+    cluster.run('run', '--name', 'small', '--mem', '16', '--image', image, '--', 'exec sleep 1000')
+    cluster.run('exec', 'small', '--', 'sh', '-c', 'cat /dev/zero >/dev/shm/x', check=False)
+    demand(cluster.run('exec', 'small', '--', 'perl', '-e', 'print unlink "/dev/shm/x"').stdout == '1', 'no file')
+
+
 def task_of(cluster, name):
     with urllib.request.urlopen(f'http://{cluster.addresses("agent")[0]}/synod/v1/agent', timeout=TIMEOUT) as answer:
         return next(task for task in json.load(answer)['tasks'] if task['id'].startswith(name + '.'))
@@ -72,8 +78,9 @@ def main():
         return 77
     with Cluster(parser.parse_args().synod, coordinators=1, masters=1, agents=1, services=1) as cluster:
         image = f'{cluster.directory}/image'
-        Image({}, [shell_files('perl', 'sleep', 'mknod')]).write_layout(image)
+        Image({}, [shell_files('perl', 'sleep', 'mknod', 'cat')]).write_layout(image)
         commands_have_their_own_memory(cluster, image)
+        a_full_tmpfs_can_be_emptied(cluster, image)
         cluster.run('run', '--name', 'last', '--', 'exec sleep 1000')
         cluster.run('exec', 'last', '--', 'true')
         last = task_of(cluster, 'last')

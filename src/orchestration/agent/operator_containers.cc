@@ -23,9 +23,27 @@ namespace {
 namespace v1 = ::mesos::v1;
 using OperatorResponse = v1::agent::Response;
 
-// The first command makes it, and it is swept with its task.
-Status make_command_cgroup(ports::Disk& disk, const containerizer::CgroupPlan& plan) {
-  if (plan.directories.empty() || disk.exists(plan.directories.back()).value_or(false)) {
+// The first command makes it, and it is swept with its task. Files that commands have left in a
+// tmpfs still count there, so the limit grows, up to twice, to admit the one that deletes them.
+Status make_command_cgroup(ports::Disk& disk, const containerizer::Cgroups& cgroups,
+                           const std::string& container, containerizer::CgroupLimits limits) {
+  const auto plan = containerizer::plan_command_cgroup(cgroups, container, limits);
+  if (plan.directories.empty()) {
+    return {};
+  }
+  if (const auto usage = read_kernel_file(disk, plan.directories.back() + "/memory.stat")) {
+    const std::size_t at = usage->find("\nshmem ");
+    const std::uint64_t needed =
+        containerizer::memory_bytes_min +
+        (at == Bytes::npos ? 0 : std::strtoull(usage->c_str() + at + 7, nullptr, 10));
+    if (limits.memory_bytes_max == 0 || needed <= limits.memory_bytes_max) {
+      return {};
+    }
+    limits.memory_bytes_max = std::min(needed, 2 * limits.memory_bytes_max);
+    for (const auto& write :
+         containerizer::plan_command_cgroup(cgroups, container, limits).writes) {
+      static_cast<void>(write_kernel_file(disk, write));  // the former limit stays
+    }
     return {};
   }
   SYNOD_TRY(disk.make_passing_directories(plan.directories.back()));
@@ -211,17 +229,18 @@ void OperatorApi::launch_session(const Call& call, Caller caller) {
     spawn_session(kept->call, std::move(kept->caller), environment);
   });
   const containerizer::Options& options = node_.launcher_->options();
-  const auto cgroup = containerizer::plan_command_cgroup(
-      options.cgroups, to_string(executor->container), limits_of(options, *node_.core_, *executor));
-  node_.ports_.files_lane.post(
-      [lane = &node_.ports_.lane, disk = &node_.ports_.disk, processes = &node_.ports_.processes,
-       container = to_string(executor->container), pid, needed_file, cgroup, back] {
-        const bool is_allowed = needed_file.empty() || disk->exists(needed_file).value_or(false);
-        lane->post([back, is_allowed, has_cgroup = make_command_cgroup(*disk, cgroup),
-                    environment = environment_of(*disk, *processes, pid, container)]() mutable {
-          back(is_allowed, has_cgroup, environment);
-        });
-      });
+  const auto limits = limits_of(options, *node_.core_, *executor);
+  node_.ports_.files_lane.post([lane = &node_.ports_.lane, disk = &node_.ports_.disk,
+                                processes = &node_.ports_.processes,
+                                container = to_string(executor->container), pid, needed_file,
+                                cgroups = options.cgroups, limits, back] {
+    const bool is_allowed = needed_file.empty() || disk->exists(needed_file).value_or(false);
+    lane->post([back, is_allowed,
+                has_cgroup = make_command_cgroup(*disk, cgroups, container, limits),
+                environment = environment_of(*disk, *processes, pid, container)]() mutable {
+      back(is_allowed, has_cgroup, environment);
+    });
+  });
 }
 
 void OperatorApi::launch_with_image(const Call& call, Caller caller,
