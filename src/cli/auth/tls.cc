@@ -204,7 +204,8 @@ Status run_in_cluster(TlsFlags flags) {
     flags.target.tls = client;
   }
   SYNOD_TRY_ASSIGN(const Target target, find_target(session, flags.target));
-  if (target.tls.empty()) {
+  // A master's socket needs no certificate.
+  if (target.tls.empty() && !flags.target.master.starts_with('/')) {
     return Error{ErrorCode::invalid_argument, "this cluster does not use TLS, or --tls is missing"};
   }
   ClusterCertificates cluster(session, target, flags);

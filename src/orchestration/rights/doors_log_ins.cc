@@ -57,6 +57,9 @@ Result<std::string> Doors::log_in(const std::string& name) const {
   if (!book_->names.contains(name)) {
     return Error{ErrorCode::permission_denied, "There is no user named " + name};
   }
+  if (auto why = access::why_unconfirmed(*book_, by_account(name))) {
+    return Error{ErrorCode::permission_denied, *std::move(why)};
+  }
   return begin_session(name, by_account(name));
 }
 

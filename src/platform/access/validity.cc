@@ -72,7 +72,8 @@ std::optional<std::string> why_unconfirmed(const Book& book, const Authenticatio
     return std::nullopt;
   }
   return "The cluster was restored from a backup, so its credentials count only once an "
-         "administrator has confirmed them. As root on the restored node: synod acl confirm";
+         "administrator has confirmed them. On the restored node, run the `synod acl confirm` "
+         "that the restore has printed";
 }
 
 bool is_revoked(const Book& book, const Authentication& shown) {
