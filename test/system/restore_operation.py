@@ -42,8 +42,8 @@ def it_outlives_its_node_and_is_undone(rig, first):
     """The node that reads the repository restarts while the instances stop."""
     inside(rig, 'shop/db.1', 'touch data/hold')
     rig.laptop.shell(f'(synod backups restore shop/db --backup {first} --yes && touch succeeded) >said 2>&1 &', 'ann')
-    eventually(lambda: demand('suspended for the volume restore' in rig.laptop.attempt('synod status').stdout,
-                              'status does not say so'), 90)
+    eventually(lambda: demand('suspended for the volume restore' in str(rig.ask('status')['health']['conditions']),
+                              'it is no condition'), 90)
     state = rig.ask('status')['health']['state']
     rig[1].shell('systemctl restart synod-agent')
     for node in rig.nodes:
