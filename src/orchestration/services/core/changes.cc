@@ -4,6 +4,7 @@
 // (Core::is_between). A leader that falls meanwhile leaves its intent, and the next one goes on.
 #include <algorithm>
 #include <functional>
+#include <ranges>
 #include <utility>
 
 #include "orchestration/services/core/core.h"
@@ -245,10 +246,8 @@ void Core::take_up_intent(const Intent& intent,
   rest->request = of_intents | ++intents_made_;
   Taking taking;
   if (const auto plan = plans_.find(rest->id); plan != plans_.end()) {
-    for (const auto& step : plan->second.steps) {
-      for (const Action& action : step) {
-        taking.changing.insert(action.app);
-      }
+    for (const Action& action : std::views::join(plan->second.steps)) {
+      taking.changing.insert(action.app);
     }
     each_name(*rest, [&](const std::string& name) {
       if (!taking.changing.contains(name)) {

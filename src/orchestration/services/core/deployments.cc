@@ -3,6 +3,7 @@
 // The core holds to a plan only in that an app waits until those that it depends on are there. Each
 // app's record says for whom it waits, so that the next leader goes on where this one was.
 #include <algorithm>
+#include <ranges>
 
 #include "orchestration/services/core/containers/restarts.h"
 #include "orchestration/services/core/core.h"
@@ -470,11 +471,9 @@ void Core::take_up(const Lead& event, Effects& effects) {
   std::sort(intents.begin(), intents.end(),
             [](const Intent& a, const Intent& b) { return a.change->at_ms < b.change->at_ms; });
   const auto each_app = [this](const Plan& plan, const auto& look) {
-    for (const auto& step : plan.steps) {
-      for (const Action& action : step) {
-        if (const auto entry = apps_.find(action.app); entry != apps_.end()) {
-          look(entry->second);
-        }
+    for (const Action& action : std::views::join(plan.steps)) {
+      if (const auto entry = apps_.find(action.app); entry != apps_.end()) {
+        look(entry->second);
       }
     }
   };

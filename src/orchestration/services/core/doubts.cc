@@ -2,6 +2,7 @@
 #include "orchestration/services/core/doubts.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/eviction/at_most_once.h"
@@ -193,10 +194,8 @@ void Core::on(const Disconnected& event, Effects& effects) {
 void Core::on(const AgentLost& event, Effects& effects) {
   machines_.lost(event.agent_id);
   lose_node(event.agent_id);
-  std::vector<std::string> tasks;
-  for (const auto& [task, ports] : occupancy_.tasks_on(event.agent_id)) {
-    tasks.push_back(task);
-  }
+  const auto& on_agent = occupancy_.tasks_on(event.agent_id);
+  std::vector<std::string> tasks(std::from_range, std::views::keys(on_agent));
   reconciler_.ask(all_tasks(), std::move(tasks), event.now, effects);
 }
 

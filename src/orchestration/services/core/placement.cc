@@ -5,6 +5,7 @@
 // nowhere leaves the line. This may take many steps. What is placed is the same as in one; who
 // comes meanwhile has the next round.
 #include <algorithm>
+#include <ranges>
 
 #include "orchestration/resources/features.h"
 #include "orchestration/services/core/containers/restarts.h"
@@ -400,11 +401,10 @@ void Core::on(const Rescind& event, Effects& effects) {
 
 // All offers are void.
 void Core::withdraw_all(Instant now) {
-  for (const Round& round : offers_.rounds()) {
-    for (const InLine& in_line : round.line) {
-      if (const auto app = apps_.find(in_line.app); app != apps_.end()) {
-        app->second.in_line = false;
-      }
+  for (const InLine& in_line :
+       offers_.rounds() | std::views::transform(&Round::line) | std::views::join) {
+    if (const auto app = apps_.find(in_line.app); app != apps_.end()) {
+      app->second.in_line = false;
     }
   }
   withdraw(offers_.drop_all(), now);

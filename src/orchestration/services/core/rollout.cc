@@ -5,6 +5,7 @@
 // app says; where nothing more may run, places are changed in turn.
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -620,10 +621,8 @@ void Core::overtake(Entry& entry, const App& before) const {
       entry.former = app;
     }
   }
-  std::set<std::uint64_t> running;
-  for (const auto& [index, instance] : entry.instances) {
-    running.insert(instance.version);
-  }
+  std::set running(std::from_range, entry.instances | std::views::values |
+                                        std::views::transform(&Instance::version));
   running.erase(entry.former->version);
   std::erase_if(entry.overtaken, [&](const auto& one) { return !running.contains(one.first); });
 }
