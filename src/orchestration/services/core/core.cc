@@ -245,9 +245,7 @@ void Core::on(const Lead& event, Effects& effects) {
   fencing_token_ = event.epoch << 32;
   wall_ahead_ms_ = event.at_ms - event.now.millis();
   load_volumes(event, apps_, volumes_);
-  for (auto& [name, entry] : apps_) {
-    follow_image_volumes(*this, entry);
-  }
+  follow_image_volumes(*this, apps_);
   take_up(event, effects);
   for (const Place& nominee : nominees_) {
     mark_victims(nominee);

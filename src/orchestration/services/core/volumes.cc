@@ -41,6 +41,22 @@ bool may_change_homes(const volumes::Change& change) {
          std::holds_alternative<volumes::Replicated>(change);
 }
 
+// The apps whose instances are tied to other nodes after these changes.
+std::vector<Core::Entry*> review_homes(const Core& core, const ChangeVolumes& event,
+                                       std::map<std::string, Core::Entry>& apps,
+                                       volumes::Catalog& catalog) {
+  std::vector<Core::Entry*> changed;
+  if (std::ranges::none_of(event.changes, may_change_homes)) {
+    return changed;
+  }
+  for (auto& [name, entry] : apps) {
+    if (review_image_volumes(core, entry, catalog) || has_successor_of_home(core, entry)) {
+      changed.push_back(&entry);
+    }
+  }
+  return changed;
+}
+
 struct Reservation {
   std::string app;
   std::uint32_t index = 0;
@@ -133,12 +149,8 @@ void Core::on(const ChangeVolumes& event, Effects& /*effects*/) {
   for (const volumes::Change& change : event.changes) {
     apply_and_count(change, &volumes_, &quotas_);
   }
-  if (std::ranges::any_of(event.changes, may_change_homes)) {
-    for (auto& [name, entry] : apps_) {
-      if (review_image_volumes(*this, entry, volumes_) || has_successor_of_home(*this, entry)) {
-        wait_anew(entry);
-      }
-    }
+  for (Entry* entry : review_homes(*this, event, apps_, volumes_)) {
+    wait_anew(*entry);
   }
   offers_.want_again(!queue_.empty());
 }

@@ -114,6 +114,12 @@ void follow_image_volumes(const Core& core, Core::Entry& entry) {
   }
 }
 
+void follow_image_volumes(const Core& core, std::map<std::string, Core::Entry>& apps) {
+  for (auto& [name, entry] : apps) {
+    follow_image_volumes(core, entry);
+  }
+}
+
 void confirm_image_volumes(const Core& core, Core::Entry& entry, Instance& instance,
                            std::vector<std::string> names, volumes::Catalog& catalog) {
   const App& app = Core::ran(entry, instance);

@@ -23,6 +23,7 @@ const volumes::Volume* image_volume_of(const Core& core, const App& app, std::ui
 Keeps keeps_of(const Core& core, const App& app);
 // Ties or releases the app and its instances.
 void follow_image_volumes(const Core& core, Core::Entry& entry);
+void follow_image_volumes(const Core& core, std::map<std::string, Core::Entry>& apps);
 // Its task runs. `names`: as it reports them; the executors of 0.8.0 do not.
 void confirm_image_volumes(const Core& core, Core::Entry& entry, Instance& instance,
                            std::vector<std::string> names, volumes::Catalog& catalog);
