@@ -6,6 +6,7 @@ add_subdirectory(secrets)
 add_subdirectory(io)
 add_subdirectory(runner)
 add_subdirectory(disk)
+add_subdirectory(adoption)
 add_subdirectory(members)
 add_subdirectory(replicas)
 
@@ -13,7 +14,5 @@ synod_folder(agent LINKS synod_containerizer_images synod_agent_model synod_agen
   synod_agent_fetcher synod_agent_secrets synod_agent_io synod_agent_runner synod_agent_members synod_agent_core
   synod_resources synod_agent_replicas
   synod_translate synod_containerizer synod_election synod_http synod_access synod_mesos synod_mesosclient synod_json synod_storage
-  synod_ports synod_base synod_agent_disk
+  synod_ports synod_base synod_agent_disk synod_agent_adoption
   TEST_LINKS synod_sim synod_executor synod_machine)
-include("${PROJECT_SOURCE_DIR}/cmake/shell_scripts.cmake")
-synod_shell_scripts(synod_agent adopt_volume.sh)

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/agent/adoption/volume_adoption.h"
 #include "orchestration/agent/disk/disk_guard.h"
 #include "orchestration/agent/disk/writers.h"
 #include "orchestration/agent/images/pull_api.h"
@@ -11,7 +12,6 @@
 #include "orchestration/agent/os/file_systems.h"
 #include "orchestration/agent/replicas/replica_api.h"
 #include "orchestration/agent/runner/limits.h"
-#include "orchestration/agent/volume_adoption.h"
 #include "orchestration/containerizer/container.h"
 #include "orchestration/containerizer/content/mounting.h"
 #include "orchestration/containerizer/paths.h"

@@ -1,8 +1,8 @@
-#include "orchestration/agent/volume_adoption.h"
+#include "orchestration/agent/adoption/volume_adoption.h"
 
 #include <fmt/format.h>
 
-#include "orchestration/agent/adopt_volume.sh.h"
+#include "orchestration/agent/adoption/adopt_volume.sh.h"
 #include "orchestration/agent/disk/writers.h"
 #include "orchestration/agent/model/convert.h"
 #include "orchestration/containerizer/confinement.h"
