@@ -79,31 +79,6 @@ Status check_restarts(const Situation& situation, const Operation& operation) {
   return {};
 }
 
-json::Value blocked_instances(const Situation& situation) {
-  json::Value rows = json::Value::array();
-  for (const Mounter& one : situation.mounters) {
-    const core::Core::Entry& entry = situation.core.apps().at(one.app);
-    if (one.ends_by_itself || !entry.places.contains(one.instance) ||
-        !situation.facts.is_reachable(one.agent_id) ||
-        !situation.pass.may(access::Right::read, one.place)) {
-      continue;
-    }
-    if (const std::string why = why_no_start(situation, entry.app, one.agent_id); !why.empty()) {
-      json::Value names = json::Value::array();
-      for (const AppVolume& volume : one.volumes) {
-        names.push(volume.name);
-      }
-      rows.push(json::Value::object({{"app", one.app},
-                                     {"instance", one.instance},
-                                     {"running", one.has_task},
-                                     {"agent_id", one.agent_id},
-                                     {"volumes", std::move(names)},
-                                     {"why", why}}));
-    }
-  }
-  return rows;
-}
-
 Error not_suspended(const std::string& app, const std::string& why) {
   return {ErrorCode::busy, app + " is not suspended, because it could not start again: " + why +
                                ". To accept that, stop it first"};

@@ -17,10 +17,8 @@ struct Restart {
 };
 
 std::vector<Restart> restarts_of(const core::Core& core, const Operation& operation);
-// Precondition of these two: the situation has `why_no_secrets`.
+// Precondition: the situation has `why_no_secrets`.
 Status check_restarts(const Situation& situation, const Operation& operation);
-// The wanted instances that could not start beside their volumes now, each with the reason.
-json::Value blocked_instances(const Situation& situation);
 
 Error not_suspended(const std::string& app, const std::string& why);
 std::string why_cordoned(const AgentFacts& agent);
