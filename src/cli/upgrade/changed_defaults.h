@@ -22,8 +22,8 @@ struct DefaultChange {
 
 // Of GET /v2/apps.
 std::vector<DefaultChange> changes_for_app(const json::Value& app);
-// Of GET /v1/jobs?embed=schedules.
 std::vector<DefaultChange> changes_for_images(const json::Value& apps);
+// Of GET /v1/jobs?embed=schedules.
 std::vector<DefaultChange> changes_for_job(const json::Value& job);
 
 // Why the node's master or agent would not start with this synod.conf.
