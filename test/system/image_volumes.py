@@ -85,6 +85,11 @@ def it_moves_with_its_app(rig):
     holds(rig, 'shop/sql', 'one', '/data/f /more/f')
 
 
+def it_is_removed_with_its_app(rig):
+    rig.synod('stop top; synod volume rm top --yes; synod start top')
+    demand('f' not in rig.synod("exec top -- sh -c 'ls /data'").split(), '`volume rm` has left the data')
+
+
 def a_service_waits_for_it(rig):
     services = {'db': {'image': 'store', 'command': ['sh', '-c', WAIT]}}
     rig.laptop.write('/srv/site/compose.yaml', json.dumps({'services': services}))
@@ -132,7 +137,7 @@ def all_data_is_listed(rig):
 def test(rig, check):
     push_images(rig)
     rig.up(control=1, workers=1)
-    for part in (it_outlives_every_change, it_moves_with_its_app, a_service_waits_for_it,
+    for part in (it_outlives_every_change, it_moves_with_its_app, it_is_removed_with_its_app, a_service_waits_for_it,
                  caches_and_runs_leave_nothing, a_late_mount_is_awaited, all_data_is_listed):
         check(part.__name__.replace('_', ' '), part, rig)
 

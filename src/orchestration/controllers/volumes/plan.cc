@@ -218,8 +218,7 @@ class Planner {
                               ? volume.is(volumes::Kind::named) && volume.name == request_.volume
                               : request_.only.empty() || request_.only.contains(volume.name) ||
                                     as_idle_companion(volume) != nullptr;
-    if ((!is_asked && (kind == Kind::import || !relocates())) ||
-        (volume.is(anonymous) && kind == Kind::remove)) {
+    if (!is_asked && (kind == Kind::import || !relocates())) {
       return false;
     }
     if (volume.is(directory)) {
