@@ -65,8 +65,9 @@ std::string why_awaits_nodes(const Core& core, const App& app) {
 
 std::string why_awaits_nodes(const Core& core, const Core::Entry& entry, const Instance& instance) {
   const App& app = Core::definition(entry, instance.index);
-  const bool needs_no_copy = (app.claims.empty() && app.keeps != Keeps::volumes) ||
-                             entry.without_volumes.contains(place_of(instance.index));
+  const bool needs_no_copy =
+      (app.claims.empty() && app.volumes.empty() && app.keeps != Keeps::volumes) ||
+      entry.without_volumes.contains(place_of(instance.index));
   return needs_no_copy ? "" : why_awaits_nodes(core, app);
 }
 
