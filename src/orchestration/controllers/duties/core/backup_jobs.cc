@@ -192,7 +192,8 @@ void end_job(BackupSchedule& schedule, BackupJob& job, const BackupOutcome& outc
   // Its operations are stored, so another node continues where this one has ended.
   if (job.kind == JobKind::restore &&
       (outcome.waits ? !schedule.is_enabled
-                     : !outcome.has_result && job.attempt < restore_attempts_max)) {
+                     : !outcome.problem.empty() && !outcome.has_result &&
+                           job.attempt < restore_attempts_max)) {
     BackupJob& again = schedule.jobs[++schedule.last_job] = job;
     again.state = JobState::queued;
     again.since = now;

@@ -304,7 +304,8 @@ TEST_F(BackupJobs, UnderFaultsNoneOverlapWronglyAndAfterwardsAllIsSaved) {
       view.job_outcomes.clear();
       for (const auto& [path, id] : running()) {
         if (random.below(2) == 0) {
-          view.job_outcomes[id] = {is_faulty() ? "failed" : ""};
+          view.job_outcomes[id] = {.problem = is_faulty() ? "failed" : "",
+                                   .has_result = !is_faulty()};
         }
       }
       view.nodes["a"].process = is_faulty() ? std::to_string(step) : view.nodes["a"].process;
