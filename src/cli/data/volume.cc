@@ -270,7 +270,7 @@ int volume_main(const std::vector<std::string>& arguments) {
                "backup, move: also copy bind mounts outside the project's directory");
   flags.toggle("force", &given.force, "stop instances even below the app's minAvailable");
   flags.toggle("yes", &given.yes,
-               "restore: carry out the plan; import, move, rm: replace or delete existing data");
+               "restore, import, move, rm: carry out the plan, or replace or delete existing data");
   add_restore_flags(flags, &given.restore);
   flags.toggle("off", &given.off, "replicate: make the volumes local ones again");
   flags.toggle("lose-data", &given.lose_data,

@@ -317,7 +317,8 @@ TEST_F(WhyTest, an_instance_waits_where_its_volumes_are) {
       "no_room: its volumes are on a1, which is not accepting tasks | starts there once it "
       "does. If the node is lost for good, power it off, so that the old task cannot run. Then "
       "start elsewhere from a scheduled backup: synod backups restore web --lost --yes. Or from a "
-      "file: synod volume restore web.1 FILE. Or discard the data: synod volume rm web.1 --yes");
+      "file: synod volume restore web.1 FILE --yes. Or discard the data: "
+      "synod volume rm web.1 --yes");
   offered("S1", placement::Insufficient{"cpus", 100, 50});
   EXPECT_EQ(why(),
             "no_room: its volumes are on a1, and a1 does not have 0.1 cpus free (it has 0.05) | "
