@@ -54,7 +54,7 @@ user add ann; user password ann; user list; token new ann > token id; token list
 secret set /shop/s; secret set /shop/s; secret back /shop/s; secret list; secret remove /shop/s; ? secret rekey
 rights grant ann change /shop; rights list; rights who change /shop; rights may ann change /shop
 rights limit /shop root=yes; rights revoke ann /shop; rights provider none; whoami; audit; ? tls ls
-rights rehearse; rights rehearsed; rights open; user remove ann; help; ? login; ? logout
+rights confirm; rights rehearse; rights rehearsed; rights open; user remove ann; help; ? login; ? logout
 context ls; ? context use a; ? context namespace a; ? context copy a; ? context rm a
 rights on --admin bob
 '''

@@ -200,7 +200,7 @@ def call_master_routes(api):
     api.call('GET /synod/v1/rights/quotas', query='?fresh=1')
     api.call('POST /synod/v1/rights/ticket', {'place': '/shop'})
     token = api.call('POST /synod/v1/tokens', {'name': 'ann', 'for_ms': 60000, 'only': {'right': 'see', 'place': '/'}})
-    api.call('POST /synod/v1/rights/confirm', {})
+    api.call('POST /synod/v1/rights/confirm')
     api.call('POST /synod/v1/rights/state', {'state': 'rehearse'})
     for route in 'GET /synod/v1/rights', 'GET /synod/v1/tokens', 'GET /synod/v1/secrets', 'GET /synod/v1/audit':
         api.call(route)
