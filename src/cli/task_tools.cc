@@ -158,11 +158,8 @@ int move_command_main(const std::vector<std::string>& arguments) {
     }
   }
   std::vector<std::string> words(arguments.begin() + 2, arguments.end());
-  std::vector<char*> argv;
-  for (std::string& word : words) {
-    argv.push_back(word.data());
-  }
-  argv.push_back(nullptr);
+  std::vector<char*> argv(words.size() + 1, nullptr);
+  std::ranges::transform(words, argv.begin(), [](std::string& word) { return word.data(); });
   std::signal(SIGPIPE, SIG_DFL);
   ::execvp(argv[0], argv.data());
   fail("exec", machine::last_error(words[0]));
