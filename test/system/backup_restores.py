@@ -78,7 +78,7 @@ def a_command_hangs(rig):
     eventually(lambda: demand('within 45 s' in states(rig)['/pay/a']['problem'], states(rig)), 90)
     eventually(lambda: demand(not rig.running('sleep 999'), 'its command runs on'), 25)
     demand('is not below /pay/' in states(rig)['/pay/c']['problem'], states(rig))
-    fails(rig, 'restore pay/b --yes', 'backup.restore-command', 'pia')
+    rig.synod('backups restore pay/b --yes', user='pia', timeout=300)
     rig.synod('delete --wipe pay/a pay/b pay/c')
 
 
