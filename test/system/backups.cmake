@@ -7,6 +7,8 @@ set(restore_seeds ${system} "${CMAKE_CURRENT_LIST_DIR}/restore_seeds.py" --synod
 synod_system_test(system_restore_seeds 900 ${restore_seeds})
 synod_system_test(system_restore_seeds_hunt 7200 HUNT ${restore_seeds} --seeds 200)
 set_tests_properties(system_restore_seeds system_restore_seeds_hunt PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_set_aside_data 400 ${system} "${CMAKE_CURRENT_LIST_DIR}/set_aside_data.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_set_aside_data PROPERTIES SKIP_RETURN_CODE 77)
 synod_machines_test(restore_operation 1200 ${system} "${CMAKE_CURRENT_LIST_DIR}/restore_operation.py")
 synod_machines_test(backup_restores 1500 ${system} "${CMAKE_CURRENT_LIST_DIR}/backup_restores.py")
 synod_machines_test(backup_projects 1500 ${system} "${CMAKE_CURRENT_LIST_DIR}/backup_projects.py")

@@ -28,13 +28,14 @@ constexpr std::array<std::pair<const char*, std::string Part::*>, 16> part_texts
      {"kept_for", &Part::kept_for},
      {"copy", &Part::copy},
      {"upload", &Part::upload}}};
-constexpr std::array<std::pair<const char*, bool Part::*>, 8> part_flags = {
+constexpr std::array<std::pair<const char*, bool Part::*>, 9> part_flags = {
     {{"keeps_other_users", &Part::keeps_other_users},
      {"maps_users", &Part::maps_users},
      {"needs_user", &Part::needs_user},
      {"sets_aside", &Part::sets_aside},
      {"kept", &Part::is_kept},
      {"stays_behind", &Part::stays_behind},
+     {"holds_others", &Part::holds_others},
      {"held", &Part::is_held},
      {"committed", &Part::is_committed}}};
 

@@ -114,6 +114,28 @@ bool is_brought_to(const Situation& situation, const std::vector<Site>& sites,
 }
 
 // As the agent names it: docs/formats/volumes.md.
+bool holds_data_of_others(const Situation& situation, const Operation& operation,
+                          const Part& part) {
+  if (part.former_agent != part.to_agent || !part.kept_for.empty()) {
+    return true;
+  }
+  const auto is_left_within = [&](const std::string& agent, const std::string& path) {
+    return agent == part.to_agent && path.starts_with(part.name + "/") &&
+           !std::ranges::contains(operation.parts, path, &Part::name);
+  };
+  const auto is_recorded = [&](const auto& one) {
+    return is_left_within(one.first.node, one.first.name);
+  };
+  const auto is_mounted = [&](const Mounter& one) {
+    return std::ranges::any_of(one.volumes, [&](const AppVolume& volume) {
+      return volume.writes && is_left_within(one.agent_id, volume.name);
+    });
+  };
+  return part.kind == "directory" &&
+         (std::ranges::any_of(situation.core.volumes().all(), is_recorded) ||
+          std::ranges::any_of(situation.mounters, is_mounted));
+}
+
 std::string kept_name(const Part& part) {
   return fmt::format("{}{}{}", part.name, containerizer::set_aside_mark, part.upload.substr(0, 8));
 }

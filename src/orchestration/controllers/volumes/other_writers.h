@@ -31,6 +31,10 @@ bool is_only_of_global(const Situation& situation, const VolumeSet& set);
 bool is_brought_to(const Situation& situation, const std::vector<Site>& sites,
                    const std::string& agent_id, const AppVolume& volume);
 
+// Whether what a restore finds in the place of that part may be more than its app's own data: it is
+// on another node, has other writers, or has the directory of another app within.
+bool holds_data_of_others(const Situation& situation, const Operation& operation, const Part& part);
+
 // Precondition of these two: the part has `kept_for`, and is committed.
 std::string kept_name(const Part& part);
 // Where the former data is, and the commands that bring it back.

@@ -8,6 +8,7 @@
 
 #include "orchestration/controllers/volumes/adoption.h"
 #include "orchestration/controllers/volumes/observation.h"
+#include "orchestration/controllers/volumes/other_writers.h"
 #include "orchestration/controllers/volumes/restarts.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/records/volume_json.h"
@@ -194,6 +195,7 @@ Status add_undone_part(const Situation& situation, const Operation& restore, Par
   part.sets_aside |= part.kind == "directory";
   part.former_agent = part.to_agent;
   part.kept_for.clear();
+  part.holds_others = false;
   SYNOD_TRY(suspend_users_of(situation, part, undo));
   undo->notes.push_back(fmt::format("brought back the former {} on {}", part.name, node));
   undo->parts.push_back(std::move(part));
@@ -259,6 +261,7 @@ Result<Operation> joined_restore(const Situation& situation, std::vector<Operati
     const AgentFacts* former = situation.facts.find(part.former_agent);
     part.stays_behind = changes_node(part) && !part.mounted_by.empty() && former != nullptr &&
                         former->state != "gone";
+    part.holds_others = holds_data_of_others(situation, operation, part);
     if (changes_node(part) && !situation.facts.is_reachable(part.former_agent)) {
       restore.lost_agents.insert(part.former_agent);
     }
@@ -321,6 +324,11 @@ std::vector<std::string> describe_restore(const Situation& situation, const Oper
                                 part.name, part.mounted_by.empty() ? "" : " of " + part.mounted_by,
                                 agent_name_of(situation.facts, part.to_agent),
                                 replaces ? "with" : "from", source_of(part, manifests)));
+    if (replaces && part.holds_others) {
+      lines.push_back(fmt::format(
+          "keep     the former {} until it is removed, because other apps have written there",
+          part.name));
+    }
   }
   std::set<std::string> suspended;
   for (const std::uint32_t instance :

@@ -473,7 +473,8 @@ std::set<std::string> copies_left(const Operation& operation, const Part& part) 
     ids.insert(part.copy);
   }
   // Otherwise that id may be that of a repetition's copy.
-  if (operation.restore.has_replaced && (part.is_kept || !part.is_committed)) {
+  if (operation.restore.has_replaced && !part.holds_others &&
+      (part.is_kept || !part.is_committed)) {
     ids.insert(operation.restore.id);
   }
   return ids;

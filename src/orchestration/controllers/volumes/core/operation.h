@@ -63,6 +63,7 @@ struct Part {
   std::string copy = {};          // of a restore: the id under which its data waits on the agent
   bool is_kept = false;           // the restore has data to set aside, or has done so
   bool stays_behind = false;      // its former data, on an agent that is not removed
+  bool holds_others = false;      // what the restore sets aside is not only its app's, and stays
 
   bool can_be_shared() const { return kind == "named" || kind == "directory"; }
   bool is_in_catalog() const { return can_be_shared() || kind == "anonymous"; }
