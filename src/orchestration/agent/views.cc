@@ -44,7 +44,7 @@ bool mounts_volume(const core::Task& task, const std::string& name) {
     return false;
   }
   if (mesos::volume_labels_of(info).is_anonymous(name)) {
-    return true;
+    return !name.contains(containerizer::set_aside_mark);
   }
   if (std::ranges::any_of(info.labels().labels(), [&name](const v1::Label& label) {
         return label.key() == text::existing_data_label &&

@@ -10,6 +10,12 @@ refuse_if_converting() {
   done
 }
 
+# `rm --one-file-system` does not stop at a bind mount of the same file system.
+refuse_if_mounted_below() {
+  ! findmnt --list --noheadings --output TARGET | grep -qF -- "$(pwd -P)/${1#./}/" ||
+    { echo "a file system is mounted below $1" >&2 && exit 1; }
+}
+
 # Ends the script if $1 is one. The empty directory tells the app scheduler that this was intended.
 remove_if_replicated() {
   is_replicated "$1" || return 0

@@ -67,12 +67,6 @@ swap_volume() {
   [ ! -e "$3" ] || echo kept
 }
 
-# $1 a copy. A mount has moved along with it, and its files may have other users.
-refuse_if_mounted_below() {
-  ! findmnt --list --noheadings --output TARGET | grep -qF -- "$(pwd -P)/${1#./}/" ||
-    fail "a file system is mounted below $1"
-}
-
 # $1 the volume, $2 the copy. A part of a copy never has its name.
 drop_volume() {
   refuse_if_mounted_below "$2"

@@ -62,6 +62,7 @@ sync -f -- "$1"
 
 constexpr char remove_script[] = R"sh(
 refuse_if_converting "$1"
+refuse_if_mounted_below "$1"
 remove_if_replicated "$1"
 rm -rf --one-file-system -- "$1" &&
   rm -f -- "meta/volume_namespaces/${1#volumes/}" "meta/volume_owners/${1#volumes/}" \

@@ -17,6 +17,7 @@ if [ -n "$owner" ] && [ "${owner%%:*}" != "$2" ]; then printf %s "${owner%%:*}"
 elif [ -n "$space" ] && [ "$space" != "/${below%%/*}" ]; then printf %s "$space"
 else
   refuse_if_converting "$1"
+  refuse_if_mounted_below "$1"
   remove_if_replicated "$1"
   rm -rf --one-file-system -- "$1" &&
     rm -f -- "meta/volume_namespaces/$name" "meta/volume_owners/$name" "meta/volume_projects/$name"
