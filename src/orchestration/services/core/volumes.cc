@@ -5,6 +5,7 @@
 
 #include "orchestration/services/core/containers/restarts.h"
 #include "orchestration/services/core/core.h"
+#include "orchestration/services/core/names.h"
 #include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/core/storage/homes.h"
 #include "orchestration/services/core/storage/image_volumes.h"
@@ -339,6 +340,14 @@ std::string why_not_these_volumes(const Core& core, const App& app) {
   const bool has_others = known != core.apps().end() && known->second.app.version != 0 &&
                           !(known->second.app.volumes == app.volumes) &&
                           (!known->second.removed || !known->second.instances.empty());
+  // Their names can be predicted, and whoever has one first would keep its app off that node.
+  const std::string own = as_word(app.name.substr(0, app.name.find('/') + 1));
+  for (const volumes::Claim& claim : app.claims) {
+    if (claim.kind == volumes::Kind::named && claim.name.contains(".anonymous.") &&
+        !claim.name.starts_with(own)) {
+      return claim.name + " is the name of an anonymous volume of another namespace";
+    }
+  }
   if (known == core.apps().end() && is_pinned_during_move(core, app)) {
     return "the volumes of " + app.name + " are being moved; try again afterwards";
   }

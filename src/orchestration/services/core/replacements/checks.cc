@@ -50,9 +50,15 @@ std::optional<Cause> replacement_obstacle(const Core::Entry& entry) {
   for (const auto& [index, instance] : entry.instances) {
     const auto found = answers.obstacles.find(instance.task_id);
     if (found != answers.obstacles.end() && !found->second.empty() && is_alive(instance)) {
-      return Cause{reasons::unschedulable,
-                   entry.app.name + "." + std::to_string(place_of(index)) +
-                       " keeps running, because its replacement cannot start: " + found->second};
+      const std::string name = entry.app.name + "." + std::to_string(place_of(index));
+      std::string why =
+          name + " keeps running, because its replacement cannot start: " + found->second;
+      if (entry.app.keeps == Keeps::volumes && !instance.home.empty() &&
+          entry.app.constraints != entry.former->constraints) {
+        why += "; its volumes are on " + instance.home_name + " until `synod volume move " + name +
+               " NODE`";
+      }
+      return Cause{reasons::unschedulable, why};
     }
   }
   return std::nullopt;
