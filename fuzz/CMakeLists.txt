@@ -38,7 +38,7 @@ endif()
 
 if(SYNOD_FUZZERS)
   # The commands' libraries depend on the whole program, so these two take only the files that they test.
-  set(links_backup_files synod_access synod_ports)
+  set(links_backup_files synod_access synod_ports archive)
   set(sources_backup_files cli/data/backup_file.cc cli/data/new_file.cc cli/data/tar_stream.cc cli/data/volume_file.cc
     cli/duties/volume_changes.cc)
   set(links_file_variables synod_base)
