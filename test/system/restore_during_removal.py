@@ -37,6 +37,7 @@ def play(nodes):
     nodes.on(1, 'cluster', 'backup', backup, '--auth', f'file://{password}')
     nodes.power_off(1)
     nodes.on(2, 'cluster', 'restore', backup, '--auth', f'file://{password}', '--ip', host, '--yes')
+    nodes.on(2, 'acl', 'confirm')
     wait_for('the restored node to work', lambda: glob.glob(nodes.folder(2) + '/backups/*.backup'), 60, 0.2)
     nodes.await_control_plane(2, [2])
 

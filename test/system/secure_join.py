@@ -259,7 +259,7 @@ def restore(nodes):
         3, 'cluster', 'restore', backup, '--auth', f'file://{nodes.folder(1)}/super', '--ip', nodes.switch.address(3),
         '--yes'
     )
-    nodes.on(3, 'acl', 'confirm', f'--master={nodes.folder(3)}/m1/master.sock')
+    nodes.on(3, 'acl', 'confirm', f'--master={nodes.folder(3)}-new/m1/master.sock')
     expect('its secrets', nodes.admin(3, 'secret', 'ls'), '/shop/key')
     nodes.on(
         2,
