@@ -12,9 +12,9 @@ RESTORE = (f'{ENTER}; rm -f file .synod*; echo try >>tries; sync -f .; '
 DUMPS = {'cmd': 'exec sleep 86400', 'taskKillGracePeriodSeconds': 0,
          'labels': {'backup.command': f'{ENTER}; echo saved >dump', 'backup.restore-command': RESTORE}}
 APPS = [{**stateful('plain'), **DUMPS}, {**NAMED, **DUMPS}]
-# A verification takes the exclusive lock, and then waits for a password that never comes.
+# Pruning takes the exclusive lock, and then waits for a password that never comes.
 HANGING_RESTIC = """#!/bin/sh
-[ "$2" != dump ] || set -- key passwd --new-password-file /srv/never
+[ "$2" != forget ] || set -- key passwd --new-password-file /srv/never
 exec /usr/bin/restic "$@"
 """
 
@@ -25,15 +25,17 @@ def inside(rig, script):
 
 
 def no_lock_stays(rig, access):
-    rig.synod(f'backups enable {access}', timeout=300)
+    rig.synod(f'backups enable {access}; synod backups disable', timeout=300)
+    # No backup refers to this stream, so pruning has something to forget.
+    eventually(lambda: rig.laptop.shell(f'echo | restic -r {access} backup --host synod --tag synod-stream --stdin '
+                                        '--stdin-filename orphan.1 --time "2020-01-01 00:00:00"'))
     rig[1].write('/usr/local/bin/restic', HANGING_RESTIC)
     rig[1].shell('chmod +x /usr/local/bin/restic; mkfifo /srv/never')
-    rig.synod('backups verify --timeout 1ms', code=4)
+    rig.synod(f'backups enable {access} --timeout 1ms', code=4)
     eventually(lambda: rig[1].shell('pgrep -f "key [p]asswd"'), 300)
     eventually(lambda: rig.laptop.shell(f'ls {sftp_server.DIRECTORY}/locks | grep -v temp'))
     rig.synod('backups disable')
     eventually(lambda: rig.laptop.shell(f'[ -z "$(ls {sftp_server.DIRECTORY}/locks)" ]'), 60)
-    rig[1].shell('rm /usr/local/bin/restic')
 
 
 def the_restore_is_repeated(rig):
