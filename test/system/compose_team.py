@@ -132,7 +132,8 @@ def copies_of_a_volume_do_not_end_the_spanning(rig):
 
 
 def agents_of_volumes(rig, project):
-    return [row['agent'] for row in rig.ask('volume ls')['volumes'] if row['name'].startswith(f'shop_{project}')]
+    return [row['agent'] for row in rig.ask('volume ls')['volumes']
+            if row['name'].startswith(f'shop_{project}') and '@set-aside' not in row['name']]
 
 
 def replicas_follow_a_shared_volume(rig):

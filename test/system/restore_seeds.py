@@ -294,8 +294,9 @@ class World:
         self.clear(seeds)
 
     def clear(self, seeds):
-        self.cluster.run('delete', '--wipe', *(one.name for one in seeds), timeout=180)
+        # First, because an agent renames the volumes of a deleted app.
         unmount_below(self.cluster.directory, self.scratch)
+        self.cluster.run('delete', '--wipe', *(one.name for one in seeds), timeout=180)
         for place in pathlib.Path(self.cluster.directory), self.scratch:
             for pattern in '*.tar', 'host/*', 'a?/volumes/seed*/*', 'a?/persistent/*/seed*/*', 'a?/*.leaving/*/*':
                 for path in place.glob(pattern):
