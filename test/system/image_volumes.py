@@ -123,6 +123,26 @@ def a_late_mount_is_awaited(rig):
     holds(rig, 'shop/files', 'one')
 
 
+def replicas_wait_for_their_host_paths(rig):
+    """The other node has a directory of that name, with older data."""
+    rig.synod('acl limit /shop host_paths+=/srv/log:own')
+    rig.apply(with_host_path('/shop/log', '/srv/log', instances=2, constraints=[['hostname', 'GROUP_BY']]))
+    for number in 1, 2:
+        write(rig, f'shop/log.{number}', f'of{number}')
+    home = next(row['agent'] for row in rows_of(rig, 'shop/log') if row['instance'] == 'shop/log.1')
+    rig.laptop.attempt(f'synod drain {home}', timeout=90)
+    explains(rig, 'shop/log', f'its volumes are on {home}')
+    rig.synod(f'drain --off {home}; synod volume backup shop/log log.tar')
+    write(rig, 'shop/log.1', 'later')
+    rig.synod('delete shop/log')
+    rig.apply(with_host_path('/shop/log', '/srv/log', instances=2, constraints=[['hostname', 'GROUP_BY']]))
+    holds(rig, 'shop/log.1', 'later')
+    rig.synod('volume restore shop/log log.tar --yes')
+    for number in 1, 2:
+        holds(rig, f'shop/log.{number}', f'of{number}')
+    rig.synod('delete shop/log')
+
+
 def all_data_is_listed(rig):
     rig.synod('acl limit /shop host_paths+=/srv/pool:own')
     rig.apply(with_host_path('/shop/pool', '/srv/pool', instances=2))
@@ -138,7 +158,8 @@ def test(rig, check):
     push_images(rig)
     rig.up(control=1, workers=1)
     for part in (it_outlives_every_change, it_moves_with_its_app, it_is_removed_with_its_app, a_service_waits_for_it,
-                 caches_and_runs_leave_nothing, a_late_mount_is_awaited, all_data_is_listed):
+                 caches_and_runs_leave_nothing, a_late_mount_is_awaited, replicas_wait_for_their_host_paths,
+                 all_data_is_listed):
         check(part.__name__.replace('_', ' '), part, rig)
 
 

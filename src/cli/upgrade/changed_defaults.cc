@@ -59,7 +59,8 @@ std::vector<DefaultChange> changes_for_app(const json::Value& app) {
   }
   for (const volumes::Claim& claim : read->claims) {
     if (claim.kind == volumes::Kind::directory && claim.writes && !read->global &&
-        !read->labels.contains("compose.project")) {
+        (!read->labels.contains("compose.project") ||
+         (read->instances > 1 && read->keeps == services::core::Keeps::volumes))) {
       add(fmt::format("it will no longer fail over to a node without its {}. {}", claim.name,
                       label_advice));
     }

@@ -28,7 +28,7 @@ bool is_coming_up(const Core::Entry& entry, Instant now) {
   return starts;
 }
 
-// An app is tied to its host paths only while it has one instance.
+// A label or a canary decides whether an app is tied to its host paths.
 void follow_host_paths(const Core& core, const App& before, Core::Entry* entry) {
   const App& app = entry->app;
   const bool ties = before.keeps == Keeps::folders && app.keeps == Keeps::volumes;
@@ -42,7 +42,7 @@ void follow_host_paths(const Core& core, const App& before, Core::Entry* entry) 
   if (!follows || before.writes_network_volume || (!ties && !releases)) {
     return;
   }
-  const volumes::Volume* data = ties ? directory_of(core, app) : nullptr;
+  const volumes::Volume* data = ties && app.instances <= 1 ? directory_of(core, app) : nullptr;
   for (auto& [index, instance] : entry->instances) {
     const bool stays = ties && instance.started_ms != 0;
     instance.home = data != nullptr ? data->node.id : stays ? instance.agent_id : "";

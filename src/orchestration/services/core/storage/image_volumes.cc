@@ -50,8 +50,9 @@ void settle_at_image_volume(const Core& core, const App& app, Instance& instance
 
 Keeps declared_keeps(const App& app) {
   using volumes::Kind;
-  // A single writer stays with its host paths, unless a pin or a lease decides where it runs.
-  const bool owns_paths = app.instances <= 1 && !app.global && !app.writes_network_volume &&
+  // A writer stays with its host paths, unless a pin or a lease decides where it runs.
+  const bool owns_paths = (app.instances <= 1 || interchangeable_by(app) == nullptr) &&
+                          !app.global && !app.writes_network_volume &&
                           !app.labels.contains(pin_label) && writes_to(app, Kind::directory);
   if (owns_paths || !app.volumes.empty() || writes_to(app, Kind::named) ||
       writes_to(app, Kind::anonymous)) {
