@@ -102,6 +102,28 @@ def a_service_waits_for_it(rig):
     demand('f' not in rig.synod("exec site/db -- sh -c 'ls /data'").split(), 'down -v has left the data')
 
 
+def a_pod_keeps_its_data(rig):
+    """Both containers declare /data, and one writes to a host path."""
+    def container(name, **more):
+        return {'name': name, 'resources': {'cpus': 0.05, 'mem': 32}, 'image': {'kind': 'DOCKER', 'id': 'store'},
+                'exec': {'command': {'shell': WAIT}}, 'lifecycle': {'killGracePeriodSeconds': 0}, **more}
+    rig.synod('acl limit /shop host_paths+=/srv/pod:own')
+    rig.laptop.write('/srv/pod.json', json.dumps({
+        'id': '/shop/pod', 'volumes': [{'name': 'own', 'host': '/srv/pod'}],
+        'containers': [container('a'), container('b', volumeMounts=[{'name': 'own', 'mountPath': '/own'}])]}))
+    rig.synod('apply /srv/pod.json')
+    write(rig, 'shop/pod.1.a', 'one')
+    write(rig, 'shop/pod.1.b', 'two', '/data/f /own/f')
+    demand(len(rows_of(rig, 'shop/pod')) == 3, rig.synod('volume ls'))
+    waits_through_a_drain(rig, 'shop/pod')
+    home = home_of(rig, 'shop/pod')
+    rig.synod(f'stop shop/pod; synod volume move shop/pod {other_than(home)} --host-paths; synod delete shop/pod')
+    rig.synod('apply /srv/pod.json')
+    holds(rig, 'shop/pod.1.a', 'one')
+    holds(rig, 'shop/pod.1.b', 'two', '/data/f /own/f')
+    rig.synod('delete shop/pod')
+
+
 def caches_and_runs_leave_nothing(rig):
     rig.apply(store('/shop/cache', labels={'storage.image_volumes': 'disposable'}), user='ann')
     write(rig, 'shop/cache', 'one')
@@ -158,8 +180,8 @@ def test(rig, check):
     push_images(rig)
     rig.up(control=1, workers=1)
     for part in (it_outlives_every_change, it_moves_with_its_app, it_is_removed_with_its_app, a_service_waits_for_it,
-                 caches_and_runs_leave_nothing, a_late_mount_is_awaited, replicas_wait_for_their_host_paths,
-                 all_data_is_listed):
+                 a_pod_keeps_its_data, caches_and_runs_leave_nothing, a_late_mount_is_awaited,
+                 replicas_wait_for_their_host_paths, all_data_is_listed):
         check(part.__name__.replace('_', ' '), part, rig)
 
 

@@ -4,6 +4,9 @@
 #include <cmath>
 
 #include "orchestration/mesos/v1.h"
+#include "orchestration/mesos/volume_labels.h"
+#include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/image_volumes.h"
 #include "orchestration/services/spec/container.h"
 #include "orchestration/services/spec/pod_instances.h"
 #include "orchestration/services/spec/pods.h"
@@ -87,7 +90,7 @@ std::map<std::string, std::string> own_variables(const core::App& pod, const Pod
 void fill_container_task(const core::App& pod, const PodContainer& container,
                          const core::TaskLaunch& launch, const Placed& placed,
                          const std::map<std::string, std::string>& endpoints, v1::TaskInfo* task) {
-  core::App app = container.app;
+  core::App app = with_storage_of(pod, container.app);
   app.name = pod.name;
   app.bridged = false;  // its network is that of the group
   app.stops_after = pod.stops_after;
@@ -104,12 +107,17 @@ void fill_container_task(const core::App& pod, const PodContainer& container,
   own.name = launch.name + "." + container.name;
   own.index = launch.index;
   own.fencing_token = launch.fencing_token;
+  own.existing = launch.existing;
   for (const PodEndpoint& endpoint : container.endpoints) {
     if (endpoint.place) {
       own.ports.push_back(launch.ports.at(*endpoint.place));
     }
   }
   fill_task(app, own, placed.agent_id, placed.host, task);
+  // Two containers may declare the same path. These labels replace those that an app gets.
+  const std::string holder = core::as_word(core::holder_of(pod, launch.index).name);
+  mesos::add_holder_labels("/" + pod.name,
+                           core::keeps_image_volumes(pod) ? holder + "-" + container.name : "", task);
   if (container.replaces_entry_point && !app.argv.empty()) {
     task->mutable_command()->set_value(app.argv.front());
   }

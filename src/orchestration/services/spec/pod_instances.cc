@@ -46,6 +46,7 @@ Pods::Heard Pods::hear(const core::Update& update) {
     news.healthy = update.healthy ? update.healthy : is_new ? std::nullopt : news.healthy;
     news.message = update.message;
     news.probe = update.probe;
+    news.volumes = update.volumes.empty() ? news.volumes : update.volumes;
   }
   Heard heard;
   heard.update = sum_of(task, update);
@@ -105,6 +106,10 @@ std::optional<core::Update> Pods::sum_of(const std::string& task_id,
   }
   if (begun == all.size()) {
     sum.state = TaskState::running;
+    sum.volumes.clear();
+    for (const auto& [name, container] : news) {
+      sum.volumes.append_range(container.volumes);
+    }
     const auto [entry, instance] = core_.look_up(task_id);
     const std::size_t told = static_cast<std::size_t>(std::count_if(
         news.begin(), news.end(), [](const auto& one) { return one.second.healthy.has_value(); }));

@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <set>
 
+#include "orchestration/services/core/storage/image_volumes.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/app_ports.h"
 #include "orchestration/services/spec/app_secrets.h"
 #include "orchestration/services/spec/field_types.h"
 #include "orchestration/services/spec/pod_parts.h"
+#include "orchestration/services/spec/storage/claims.h"
 #include "orchestration/services/spec/volumes.h"
 #include "orchestration/translate/amounts.h"
 
@@ -131,7 +133,7 @@ void sum_up(const Pod& pod, core::App* app) {
   app->ports.clear();
   app->kill_grace = Duration();
   app->volumes = pod.volumes;
-  app->keeps = pod.volumes.empty() ? core::Keeps::nothing : core::Keeps::volumes;
+  app->claims.clear();
   // By the place of a port: what it is and where it leads. Of the agent they are ports like those
   // that lead into a container.
   app->bridged = true;
@@ -143,7 +145,16 @@ void sum_up(const Pod& pod, core::App* app) {
     app->disk_milli += one.disk_milli;
     app->ports.append_range(one.ports);
     app->kill_grace = std::max(app->kill_grace, one.kill_grace);
-    app->keeps = std::max(app->keeps, one.keeps);
+    for (const volumes::Claim& claim : claims_of(with_storage_of(*app, one))) {
+      const auto same = std::ranges::find(app->claims, claim.name, &volumes::Claim::name);
+      if (same == app->claims.end()) {
+        app->claims.push_back(claim);
+      } else if (claim.writes && same->kind != volumes::Kind::directory) {
+        *same = claim;
+      } else {
+        same->writes |= claim.writes;
+      }
+    }
     app->health_checks += one.health_checks;
     AppSecrets own = secrets_of(one);
     secrets.sources.merge(own.sources);
@@ -152,6 +163,7 @@ void sum_up(const Pod& pod, core::App* app) {
     }
     secrets.files.append_range(own.files);
   }
+  app->keeps = core::declared_keeps(*app);
   app->secrets = text_of(secrets);
   app->lingers = lingers_of(*app).value_or(Duration());
 }
@@ -162,6 +174,15 @@ Json parsed(const std::string& text) {
 }
 
 }  // namespace
+
+core::App with_storage_of(const core::App& pod, core::App container) {
+  for (const auto& label : pod.labels) {
+    if (label.first.starts_with("storage.")) {
+      container.labels.insert(label);
+    }
+  }
+  return container;
+}
 
 Pod pod_of(const core::App& app) {
   Faults ignored;  // it was accepted once

@@ -69,4 +69,7 @@ json::Value pod_to_json(const core::App& app);
 // What may be changed of a pod as of an app: how many there are.
 core::App changed_pod(core::App app, const json::Value& json, Faults* faults);
 
+// One of its containers, with the pod's labels on storage unless it has its own.
+core::App with_storage_of(const core::App& pod, core::App container);
+
 }  // namespace synod::services

@@ -11,6 +11,8 @@
 namespace synod::services::core {
 namespace {
 
+bool has_image(const App& app) { return !app.container.empty() || !app.pod.empty(); }
+
 bool disposes_of_image_volumes(const App& app) {
   const auto label = app.labels.find(text::image_volumes_label);
   return label != app.labels.end() && label->second == text::disposable_paths;
@@ -64,7 +66,7 @@ Keeps declared_keeps(const App& app) {
 bool keeps_image_volumes(const App& app) {
   const bool is_run = runs_once(app) || app.completes || app.name.starts_with(run_prefix) ||
                       app.labels.contains(one_off_label) || app.labels.contains(like_label);
-  return !app.container.empty() && !is_run && !disposes_of_image_volumes(app) &&
+  return has_image(app) && !is_run && !disposes_of_image_volumes(app) &&
          interchangeable_by(app) == nullptr;
 }
 
@@ -79,7 +81,7 @@ volumes::User holder_of(const App& app, std::uint32_t index) {
 }
 
 const volumes::Volume* image_volume_of(const Core& core, const App& app, std::uint32_t index) {
-  if (app.container.empty() || app.global) {
+  if (!has_image(app) || app.global) {
     return nullptr;
   }
   const volumes::Catalog::Found own = core.volumes().anonymous_of(holder_of(app, index).name);
@@ -88,7 +90,7 @@ const volumes::Volume* image_volume_of(const Core& core, const App& app, std::ui
 }
 
 Keeps keeps_of(const Core& core, const App& app) {
-  if (app.container.empty() ||
+  if (!has_image(app) ||
       std::ranges::none_of(core.volumes().anonymous_of_app(app.name), holds_data)) {
     return app.keeps;
   }
@@ -124,7 +126,7 @@ void follow_image_volumes(const Core& core, std::map<std::string, Core::Entry>& 
 void confirm_image_volumes(const Core& core, Core::Entry& entry, Instance& instance,
                            std::vector<std::string> names, volumes::Catalog& catalog) {
   const App& app = Core::ran(entry, instance);
-  if (app.container.empty()) {
+  if (!has_image(app)) {
     return;
   }
   const volumes::User user = holder_of(app, instance.index);
