@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
 """`up`, `cluster recover` and `cluster restore` keep the data that surviving nodes have."""
+import json
 import sys
 
+from image_volumes import explains, push_images, store
 from machines import faults, sandbox
 from machines.checks import demand, eventually
 from machines.ledger import Ledger
 from machines.manual import apps
+from volume_catalog import holds, write
 
 
 def up_takes_over_no_node(rig):
@@ -41,9 +44,13 @@ def a_worker_keeps_its_volume_through_a_restore(rig):
     demand('workers that survived' in said, said)
     rig.log_in(through=5)
     rig.note_tokens(said)
+    rig.laptop.write('/srv/later.json', json.dumps(store('/shop/later')))
+    rig.synod('apply --detach /srv/later.json')
+    explains(rig, 'shop/later', '--all-returned')
     rig.join(rig[4], 'worker', through=5)
     rig.synod('node set --all-returned')
     eventually(lambda: rig.synod('exec shop/db -- ls data/orders'), 120)
+    holds(rig, 'shop/later', 'one')
 
 
 def has_one_writer(ledger):
@@ -53,6 +60,7 @@ def has_one_writer(ledger):
 
 
 def test(rig, check):
+    push_images(rig)
     rig.up(control=3, workers=1)
     rig.boot(5)
     rig.apply({**apps.DATABASE, 'constraints': [['hostname', 'IS', 'h4']]})
@@ -61,6 +69,8 @@ def test(rig, check):
     rig.apply(ledger.app(constraints=[['hostname', 'IS', 'h4']]))
     rig[1].shell('synod cluster backup saved')
     rig.synod('restart shop/ledger')
+    rig.apply(store('/shop/later', constraints=[['hostname', 'IS', 'h4']]))
+    write(rig, 'shop/later', 'one')
     rig[1].copy('/root/saved', rig[5])
     rig[1].copy('/etc/synod/joined.super', rig[5], '/root/super')
     for part in up_takes_over_no_node, recovery_names_the_newest_survivor, a_worker_keeps_its_volume_through_a_restore:

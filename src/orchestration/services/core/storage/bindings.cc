@@ -6,11 +6,15 @@
 #include "orchestration/services/core/requests.h"
 #include "orchestration/services/core/storage/image_volumes.h"
 #include "orchestration/services/core/storage/replicated.h"
+#include "orchestration/services/core/storage/unknown_volumes.h"
 #include "orchestration/services/placement/filters.h"
 #include "platform/base/text/data_paths.h"
 
 namespace synod::services::core {
 namespace {
+
+// As containerizer/compose_service.cc reads it.
+constexpr char all_anonymous_volumes[] = "*";
 
 bool has_pin(const App& app) { return app.labels.contains(pin_label); }
 
@@ -365,6 +369,12 @@ std::vector<std::string> existing_data(const Core& core, const Core::Entry& entr
     if (one->node.id == instance.agent_id && volumes::must_exist(core.volumes(), one->key())) {
       names.push_back(one->name);
     }
+  }
+  // Only the agent knows whether the image has a volume, which an awaited node may hold.
+  if (keeps_image_volumes(app) && !app.global && !awaited_nodes(core).empty() &&
+      !app.labels.contains(replicas_label) && ensemble_of(app).empty() &&
+      !entry.without_volumes.contains(place_of(instance.index))) {
+    names.emplace_back(all_anonymous_volumes);
   }
   return names;
 }
