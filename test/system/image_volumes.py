@@ -108,6 +108,8 @@ def a_pod_keeps_its_data(rig):
         return {'name': name, 'resources': {'cpus': 0.05, 'mem': 32}, 'image': {'kind': 'DOCKER', 'id': 'store'},
                 'exec': {'command': {'shell': WAIT}}, 'lifecycle': {'killGracePeriodSeconds': 0}, **more}
     rig.synod('acl limit /shop host_paths+=/srv/pod:own')
+    for node in rig.nodes:
+        node.shell('mkdir -m 777 /srv/pod')
     rig.laptop.write('/srv/pod.json', json.dumps({
         'id': '/shop/pod', 'volumes': [{'name': 'own', 'host': '/srv/pod'}],
         'containers': [container('a'), container('b', volumeMounts=[{'name': 'own', 'mountPath': '/own'}])]}))
@@ -117,8 +119,8 @@ def a_pod_keeps_its_data(rig):
     demand(len(rows_of(rig, 'shop/pod')) == 3, rig.synod('volume ls'))
     waits_through_a_drain(rig, 'shop/pod')
     home = home_of(rig, 'shop/pod')
-    rig.synod(f'stop shop/pod; synod volume move shop/pod {other_than(home)} --host-paths; synod delete shop/pod')
-    rig.synod('apply /srv/pod.json')
+    rig.synod(f'stop shop/pod; synod volume move shop/pod {other_than(home)} --host-paths --yes')
+    rig.synod('delete shop/pod; synod apply /srv/pod.json')
     holds(rig, 'shop/pod.1.a', 'one')
     holds(rig, 'shop/pod.1.b', 'two', '/data/f /own/f')
     rig.synod('delete shop/pod')
@@ -169,8 +171,8 @@ def all_data_is_listed(rig):
     rig.synod('acl limit /shop host_paths+=/srv/pool:own')
     rig.apply(with_host_path('/shop/pool', '/srv/pool', instances=2))
     listed = [(row['instance'], row['name']) for app in ('shop/files', 'shop/pool') for row in rows_of(rig, app)]
-    demand(listed == [('shop/files.1', '/srv/disk/db'), ('shop/pool.1', '/srv/pool'), ('shop/pool.2', '/srv/pool')],
-           listed)
+    wanted = [('shop/files.1', '/srv/disk/db'), ('shop/pool.1', '/srv/pool'), ('shop/pool.2', '/srv/pool')]
+    demand(sorted(listed) == wanted, listed)
     rig.synod('ensemble create shop/zk --members 1')
     members = [row for row in rig.ask('volume ls')['directories'] if row['type'] == 'ensemble']
     demand([row['owner'] for row in members] == ['/shop/zk'], members)
