@@ -146,7 +146,8 @@ std::string require_data(const Options& options, const Request& request, Contain
     } else if (mount.is_named && existing.contains("*") && name.contains(".anonymous.")) {
       const std::string why =
           "the cluster was restored or recovered, and another node may have the data of " +
-          mount.target + ". Bring the surviving nodes back, and run `synod node set --all-returned`";
+          mount.target +
+          ". Bring the surviving nodes back, and run `synod node set --all-returned`";
       lines += fmt::format("[ -d {} ] || refuse {}\n", source, quoted(why));
     } else if (is_of_host(mount) && !mount.file &&
                !(mount.is_host_path && text::is_time_zone_file(mount.source)) &&

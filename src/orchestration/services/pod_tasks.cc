@@ -116,8 +116,8 @@ void fill_container_task(const core::App& pod, const PodContainer& container,
   fill_task(app, own, placed.agent_id, placed.host, task);
   // Two containers may declare the same path. These labels replace those that an app gets.
   const std::string holder = core::as_word(core::holder_of(pod, launch.index).name);
-  mesos::add_holder_labels("/" + pod.name,
-                           core::keeps_image_volumes(pod) ? holder + "-" + container.name : "", task);
+  mesos::add_holder_labels(
+      "/" + pod.name, core::keeps_image_volumes(pod) ? holder + "-" + container.name : "", task);
   if (container.replaces_entry_point && !app.argv.empty()) {
     task->mutable_command()->set_value(app.argv.front());
   }

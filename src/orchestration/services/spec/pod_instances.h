@@ -26,9 +26,9 @@ struct ContainerNews {
   std::optional<bool> healthy;
   std::string message;
   std::string probe;
-  std::int64_t since_ms = 0;    // in this state
-  std::int64_t changed_ms = 0;  // anything
-  bool unknown = false;         // its end was told to a leader before this one
+  std::int64_t since_ms = 0;         // in this state
+  std::int64_t changed_ms = 0;       // anything
+  bool unknown = false;              // its end was told to a leader before this one
   std::vector<std::string> volumes;  // of its image
 };
 using PodNews = std::map<std::string, ContainerNews>;  // by the container's name

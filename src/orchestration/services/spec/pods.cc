@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <set>
 
-#include "orchestration/services/core/storage/image_volumes.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/image_volumes.h"
 #include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/app_ports.h"
 #include "orchestration/services/spec/app_secrets.h"
