@@ -14,12 +14,10 @@
 #include <array>
 #include <cerrno>
 #include <cstdlib>
-#include <deque>
 #include <map>
 #include <memory>
 #include <vector>
 
-#include "cli/data/tar_stream.h"
 #include "platform/machine/posix/descriptor.h"
 
 namespace synod::cli {
@@ -28,7 +26,7 @@ namespace {
 using machine::Descriptor;
 using ArchiveEntry = std::unique_ptr<archive_entry, decltype(&archive_entry_free)>;
 
-constexpr std::size_t archive_piece_size = 262'144;
+constexpr off_t archive_block_size = 65'536;
 
 // The kernel makes up their files.
 bool is_kernel_file_system(int directory) {
@@ -96,10 +94,9 @@ std::map<std::string, std::string> replace_attribute_names(archive_entry* entry)
   return names;
 }
 
-// In the pax records that begin there: "LENGTH KEYWORD=VALUE\n". No checksum covers them.
-void replace_keywords(const std::map<std::string, std::string>& same_size, std::size_t at,
-                      Bytes* piece) {
-  for (std::size_t length = 0; at < piece->size(); at += length) {
+// In the pax records of a header: "LENGTH KEYWORD=VALUE\n". No checksum covers them.
+void replace_keywords(const std::map<std::string, std::string>& same_size, Bytes* piece) {
+  for (std::size_t at = tar_block_size, length = 0; at < piece->size(); at += length) {
     length = std::strtoull(&(*piece)[at], nullptr, 10);
     const std::string_view record = std::string_view(*piece).substr(at, length);
     const std::size_t begin = record.find(' ') + 1;
@@ -119,11 +116,11 @@ struct FileExtent {
 };
 
 // The parts of the file that are no holes.
-std::deque<FileExtent> extents_of(int file, const struct stat& facts) {
+std::vector<FileExtent> extents_of(int file, const struct stat& facts) {
   if (facts.st_blocks * 512 >= facts.st_size) {
     return {{0, facts.st_size}};
   }
-  std::deque<FileExtent> extents;
+  std::vector<FileExtent> extents;
   for (off_t at = 0; at < facts.st_size;) {
     const off_t begin = ::lseek(file, at, SEEK_DATA);
     if (begin < 0 ? errno == ENXIO : begin >= facts.st_size) {
@@ -139,20 +136,22 @@ std::deque<FileExtent> extents_of(int file, const struct stat& facts) {
 
 class DirectoryArchive {
  public:
-  DirectoryArchive(std::string path, ArchiveOptions options)
-      : path_(std::move(path)), options_(std::move(options)) {}
+  DirectoryArchive(const ArchiveOptions& options, const EntrySink& sink)
+      : options_(options), sink_(sink) {}
   DirectoryArchive(const DirectoryArchive&) = delete;
   DirectoryArchive& operator=(const DirectoryArchive&) = delete;
   ~DirectoryArchive() { archive_write_fail(writer_.get()); }  // or it would pad the open entry
 
-  Result<Bytes> read() {
-    if (!std::exchange(has_begun_, true)) {
-      SYNOD_TRY(begin());
+  Status write() {
+    SYNOD_TRY(begin());
+    while (!open_.empty()) {
+      SYNOD_TRY(checked(archive_write_finish_entry(writer_.get()), writer_.get()));
+      SYNOD_TRY(pass_block());
+      SYNOD_TRY(add_next());
     }
-    while (piece_.size() < archive_piece_size && !open_.empty()) {
-      SYNOD_TRY(file_.is_open() ? copy_content() : add_next());
-    }
-    return std::exchange(piece_, {});
+    SYNOD_TRY(sink_.begin(archive_end_name, ""));
+    SYNOD_TRY(checked(archive_write_close(writer_.get()), writer_.get()));
+    return pass_block();
   }
 
  private:
@@ -166,6 +165,17 @@ class DirectoryArchive {
     const char* why = code < 0 ? archive_error_string(by) : nullptr;
     return code >= 0 ? Status()
                      : Error{ErrorCode::io, name_ + ": " + (why == nullptr ? "not archived" : why)};
+  }
+
+  Status pass_block() { return piece_.empty() ? Status() : sink_.block(std::exchange(piece_, {})); }
+
+  // Empty unless it is a file with one name, on the file system to which `settled_s` applies.
+  std::string stamp() const {
+    const bool is_told = S_ISREG(facts_.st_mode) && facts_.st_nlink == 1 &&
+                         facts_.st_dev == device_ && facts_.st_ctim.tv_sec < options_.settled_s;
+    return is_told ? fmt::format("{}.{} {}", facts_.st_ctim.tv_sec, facts_.st_ctim.tv_nsec,
+                                 facts_.st_ino)
+                   : "";
   }
 
   Status has_changed() {
@@ -193,7 +203,7 @@ class DirectoryArchive {
         changed_, [](char c) { return c < ' ' || c > '~'; }, '?');
     name_ = ".";
     if (::fstat(top.get(), &facts_) != 0) {
-      return machine::last_error(path_);
+      return machine::last_error(name_);
     }
     SYNOD_TRY_ASSIGN(const ArchiveEntry entry, describe(top));
     return write_header(entry.get(), changed_);
@@ -213,11 +223,12 @@ class DirectoryArchive {
       return static_cast<la_ssize_t>(size);
     };
     SYNOD_TRY(checked(archive_write_open(out, &piece_, nullptr, append, nullptr), out));
-    Descriptor top(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    Descriptor top(::open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!top.is_open() || ::fstat(top.get(), &facts_) != 0) {
-      return machine::last_error(path_);
+      return machine::last_error(name_);
     }
-    name_ = ".";
+    device_ = facts_.st_dev;
+    SYNOD_TRY(sink_.begin(name_, ""));
     return add_directory(std::move(top));
   }
 
@@ -226,7 +237,7 @@ class DirectoryArchive {
     if (parent.left.empty()) {
       SYNOD_TRY(open_.size() == 1 ? name_changed_files(parent.descriptor) : Status());
       open_.pop_back();
-      return open_.empty() ? checked(archive_write_close(writer_.get()), writer_.get()) : Status();
+      return {};
     }
     const std::string own = std::move(parent.left.back());
     const int at = parent.descriptor.get();
@@ -240,8 +251,8 @@ class DirectoryArchive {
       return errno == ENOENT ? has_changed() : machine::last_error(name_);
     }
     const mode_t type = facts_.st_mode & S_IFMT;
-    if (type == S_IFSOCK ||
-        (type == S_IFREG && options_.leaves_out && options_.leaves_out(name_))) {
+    SYNOD_TRY_ASSIGN(const bool is_wanted, sink_.begin(name_, stamp()));
+    if (type == S_IFSOCK || !is_wanted) {
       return {};
     }
     if (type != S_IFREG && type != S_IFDIR) {
@@ -255,7 +266,7 @@ class DirectoryArchive {
       return errno == ENOENT || errno == ELOOP ? has_changed() : machine::last_error(name_);
     }
     return S_ISDIR(facts_.st_mode)   ? add_directory(std::move(opened))
-           : S_ISREG(facts_.st_mode) ? add_file(std::move(opened))
+           : S_ISREG(facts_.st_mode) ? add_file(opened)
                                      : has_changed();
   }
 
@@ -285,10 +296,8 @@ class DirectoryArchive {
       archive_entry_xattr_add_entry(entry, "~~", changed_files.data(), changed_files.size());
       names["SCHILY.xattr.~~"] = changed_files_keyword;
     }
-    SYNOD_TRY(checked(archive_write_finish_entry(writer_.get()), writer_.get()));
-    const std::size_t records_at = piece_.size() + tar_block_size;
     SYNOD_TRY(checked(archive_write_header(writer_.get(), entry), writer_.get()));
-    replace_keywords(names, records_at, &piece_);
+    replace_keywords(names, &piece_);
     return {};
   }
 
@@ -303,87 +312,78 @@ class DirectoryArchive {
     return {};
   }
 
-  Status add_file(Descriptor opened) {
-    SYNOD_TRY_ASSIGN(const ArchiveEntry entry, describe(opened));
-    extents_ = may_be_sparse(name_) ? extents_of(opened.get(), facts_)
-                                    : std::deque<FileExtent>{{0, facts_.st_size}};
-    if (extents_.empty()) {
-      extents_.push_back({0, 0});
+  Status add_file(const Descriptor& file) {
+    SYNOD_TRY_ASSIGN(const ArchiveEntry entry, describe(file));
+    std::vector<FileExtent> extents = may_be_sparse(name_)
+                                          ? extents_of(file.get(), facts_)
+                                          : std::vector<FileExtent>{{0, facts_.st_size}};
+    if (extents.empty()) {
+      extents.push_back({0, 0});
     }
-    if (extents_.front().end - extents_.front().begin < facts_.st_size) {
-      for (const FileExtent& one : extents_) {
+    if (extents.front().end - extents.front().begin < facts_.st_size) {
+      for (const FileExtent& one : extents) {
         archive_entry_sparse_add_entry(entry.get(), one.begin, one.end - one.begin);
       }
     }
     SYNOD_TRY(write_header(entry.get()));
-    offset_ = 0;
-    if (archive_entry_hardlink(entry.get()) == nullptr) {
-      file_ = std::move(opened);
+    if (archive_entry_hardlink(entry.get()) != nullptr) {
+      return {};
+    }
+    off_t at = 0;
+    for (const FileExtent& one : extents) {
+      SYNOD_TRY(copy_content(-1, {at, one.begin}));
+      SYNOD_TRY(copy_content(file.get(), one));
+      at = one.end;
+    }
+    SYNOD_TRY(copy_content(-1, {at, facts_.st_size}));
+    struct stat now {};
+    const bool is_same = ::fstat(file.get(), &now) == 0 && now.st_size == facts_.st_size &&
+                         now.st_ctim.tv_sec == facts_.st_ctim.tv_sec &&
+                         now.st_ctim.tv_nsec == facts_.st_ctim.tv_nsec;
+    return is_same ? Status() : has_changed();
+  }
+
+  // The writer takes the holes too, and does not look at their bytes. Their `file` is -1.
+  Status copy_content(int file, FileExtent left) {
+    while (left.begin < left.end) {
+      auto size = static_cast<std::size_t>(std::min(left.end - left.begin, archive_block_size));
+      if (file >= 0) {
+        const ssize_t got = ::pread(file, buffer_.data(), size, left.begin);
+        if (got < 0) {
+          return machine::last_error(name_);
+        }
+        size = got > 0 ? static_cast<std::size_t>(got) : size;
+        std::fill_n(buffer_.begin(), got > 0 ? 0 : size, '\0');  // it has shrunk
+      }
+      left.begin += static_cast<off_t>(size);
+      SYNOD_TRY(pass_block());
+      SYNOD_TRY(checked(archive_write_data(writer_.get(), buffer_.data(), size), writer_.get()));
     }
     return {};
   }
 
-  // The writer takes the holes too, and does not look at their bytes.
-  Status copy_content() {
-    while (!extents_.empty() && extents_.front().end <= offset_) {
-      extents_.pop_front();
-    }
-    if (offset_ == facts_.st_size) {
-      return end_file();
-    }
-    const bool is_hole = extents_.empty() || offset_ < extents_.front().begin;
-    const off_t end = extents_.empty() ? facts_.st_size
-                      : is_hole        ? extents_.front().begin
-                                       : extents_.front().end;
-    auto size = std::min(static_cast<std::size_t>(end - offset_), buffer_.size());
-    if (!is_hole) {
-      const ssize_t got = ::pread(file_.get(), buffer_.data(), size, offset_);
-      if (got < 0) {
-        return machine::last_error(name_);
-      }
-      size = got > 0 ? static_cast<std::size_t>(got) : size;
-      std::fill_n(buffer_.begin(), got > 0 ? 0 : size, '\0');  // it has shrunk
-    }
-    offset_ += static_cast<off_t>(size);
-    return checked(archive_write_data(writer_.get(), buffer_.data(), size), writer_.get());
-  }
-
-  Status end_file() {
-    struct stat now {};
-    const bool is_same = ::fstat(file_.get(), &now) == 0 && now.st_size == facts_.st_size &&
-                         now.st_ctim.tv_sec == facts_.st_ctim.tv_sec &&
-                         now.st_ctim.tv_nsec == facts_.st_ctim.tv_nsec;
-    file_.reset();
-    return is_same ? Status() : has_changed();
-  }
-
-  const std::string path_;
   const ArchiveOptions options_;
+  const EntrySink& sink_;
   Bytes piece_;
-  Bytes buffer_ = Bytes(archive_piece_size, '\0');
+  Bytes buffer_ = Bytes(archive_block_size, '\0');
   std::unique_ptr<archive, decltype(&archive_write_free)> writer_{archive_write_new(),
                                                                   archive_write_free};
   std::unique_ptr<archive, decltype(&archive_read_free)> disk_{archive_read_disk_new(),
                                                                archive_read_free};
   std::unique_ptr<archive_entry_linkresolver, decltype(&archive_entry_linkresolver_free)> links_{
       archive_entry_linkresolver_new(), archive_entry_linkresolver_free};
-  bool has_begun_ = false;
+  dev_t device_ = 0;  // of the top directory
   std::vector<OpenDirectory> open_;
-  std::string name_;  // of the current entry
+  std::string name_ = ".";  // of the current entry
   struct stat facts_ {};
-  Descriptor file_;  // while its content is copied
-  std::deque<FileExtent> extents_;
-  off_t offset_ = 0;
   std::string changed_;  // the names of the first such files
   std::size_t changed_unnamed_ = 0;
 };
 
 }  // namespace
 
-PieceSource archive_of_directory(const std::string& path, ArchiveOptions options) {
-  return [archive = std::make_shared<DirectoryArchive>(path, std::move(options))] {
-    return archive->read();
-  };
+Archiver directory_archiver(const ArchiveOptions& options) {
+  return [options](const EntrySink& sink) { return DirectoryArchive(options, sink).write(); };
 }
 
 }  // namespace synod::cli

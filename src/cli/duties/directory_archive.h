@@ -6,21 +6,19 @@
 // Memory     The names in the open directories, and those of files with further hard links.
 #pragma once
 
-#include <functional>
-#include <string>
+#include <cstdint>
 
-#include "cli/data/volume_file.h"
+#include "cli/duties/volume_changes.h"
 
 namespace synod::cli {
 
 struct ArchiveOptions {
-  bool is_live = false;              // else a file that changes or vanishes is an error
-  bool names_changed_files = false;  // at its end: see noting_changed_files()
-  // `name`: "./data/rows", of a regular file.
-  std::function<bool(const std::string& name)> leaves_out = {};
+  bool is_live = false;                // else a file that changes or vanishes is an error
+  bool names_changed_files = false;    // at its end: see noting_changed_files()
+  std::int64_t settled_s = INT64_MAX;  // only a file whose ctime is earlier gets a stamp
 };
 
-// Nothing is read before the first piece is asked for.
-PieceSource archive_of_directory(const std::string& path, ArchiveOptions options);
+// Of the current directory.
+Archiver directory_archiver(const ArchiveOptions& options);
 
 }  // namespace synod::cli

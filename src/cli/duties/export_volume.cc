@@ -1,19 +1,14 @@
 // `synod export-volume live|changes VOLUME [INDEX]` prints one pass of volume_changes.h, or without
 // INDEX the whole archive. `extract|extract-untrusted|try VOLUME` reads one. Internal.
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <linux/magic.h>
-#include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cstdio>
-#include <cstdlib>
 #include <ctime>
 #include <map>
 #include <memory>
-#include <set>
 
 #include "cli/duties/archive_extraction.h"
 #include "cli/duties/directory_archive.h"
@@ -26,8 +21,6 @@ namespace synod::cli {
 namespace {
 
 constexpr std::size_t export_piece_size = 131'072;
-// These names are kept in memory. Further files are read and compared.
-constexpr std::size_t excluded_size_max = std::size_t{32} << 20U;
 
 using StdioFile = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
 
@@ -58,18 +51,6 @@ PieceSink sink_into(std::FILE* file) {
   };
 }
 
-// "CTIME INODE", with the time as in an archive. Empty unless it is a file with one name, and on
-// the file system of the volume itself, whose times make_times_reliable() has judged.
-std::string file_stamp(const std::string& name) {
-  struct stat top {};
-  struct stat facts {};
-  if (::stat(".", &top) != 0 || ::lstat(name.c_str(), &facts) != 0 || !S_ISREG(facts.st_mode) ||
-      facts.st_nlink != 1 || facts.st_dev != top.st_dev) {
-    return "";
-  }
-  return fmt::format("{}.{:09} {}", facts.st_ctim.tv_sec, facts.st_ctim.tv_nsec, facts.st_ino);
-}
-
 // A write through a memory mapping sets the ctime only if its page is clean, and on some file
 // systems never. Returns whether every later write will.
 bool make_times_reliable() {
@@ -89,53 +70,21 @@ bool make_times_reliable() {
 Status export_live(const std::string& index_path, const PieceSink& out) {
   // A recent file may change again within the same tick of the clock, or by a write under way.
   const std::int64_t settled_s = std::time(nullptr) - 2;
-  const bool has_times = make_times_reliable();
-  const auto stamp_of = [&](const TarEntry& entry) {
-    const bool is_settled =
-        has_times && std::strtoll(entry.changed_at.c_str(), nullptr, 10) < settled_s;
-    const std::string stamp = is_settled ? file_stamp(entry.name) : "";
-    return stamp.starts_with(entry.changed_at + " ") ? stamp : "";
-  };
+  const ArchiveOptions options{.is_live = true, .settled_s = make_times_reliable() ? settled_s : 0};
   SYNOD_TRY_ASSIGN(const StdioFile index, open_stdio(index_path, "we"));
-  const PieceSource archive = archive_of_directory(".", {.is_live = true});
-  const auto printed = [&]() -> Result<Bytes> {
-    SYNOD_TRY_ASSIGN(Bytes piece, archive());
-    SYNOD_TRY(out(piece));
-    return piece;
-  };
-  SYNOD_TRY(index_archive(printed, stamp_of, sink_into(index.get())));
+  SYNOD_TRY(index_archive(directory_archiver(options), out, sink_into(index.get())));
   return was_written(std::fflush(index.get()) == 0);
 }
 
 Status export_changes(const std::string& index_path, const PieceSink& out) {
   SYNOD_TRY_ASSIGN(const StdioFile index, open_stdio(index_path, "re"));
   std::remove(index_path.c_str());
-  std::set<std::string> excluded;
-  std::size_t listed = 0;
-  const auto exclude = [&](const std::string& name, const std::string& stamp) {
-    if (listed > excluded_size_max || file_stamp(name) != stamp) {
-      return false;
-    }
-    listed += name.size();
-    return excluded.insert(name).second;
-  };
-  SYNOD_TRY_ASSIGN(const auto unchanged, find_unchanged(source_from(index.get()), exclude));
-  SYNOD_TRY(was_written(std::fseek(index.get(), 0, SEEK_SET) == 0));
-  const auto is_excluded = [&excluded](const std::string& name) { return excluded.contains(name); };
-  return write_changes(archive_of_directory(".", {.leaves_out = is_excluded}),
-                       source_from(index.get()), unchanged, out);
+  return write_changes(directory_archiver({}), source_from(index.get()), out);
 }
 
 Status export_whole(bool is_live, const PieceSink& out) {
-  for (const PieceSource archive =
-           archive_of_directory(".", {.is_live = is_live, .names_changed_files = true});
-       ;) {
-    SYNOD_TRY_ASSIGN(const Bytes piece, archive());
-    if (piece.empty()) {
-      return {};
-    }
-    SYNOD_TRY(out(piece));
-  }
+  return directory_archiver({.is_live = is_live, .names_changed_files = true})(
+      {[](const std::string&, const std::string&) { return true; }, out});
 }
 
 }  // namespace

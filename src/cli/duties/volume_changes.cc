@@ -9,7 +9,6 @@
 namespace synod::cli {
 namespace {
 
-constexpr std::uint64_t compared_block_size = 65'536;
 constexpr std::size_t block_hash_size = 16;
 constexpr std::size_t applied_piece_size = std::size_t{2} << 20U;
 
@@ -38,85 +37,76 @@ Bytes block_hash(ByteView block) {
   return word_of(std::hash<ByteView>()(block)) + word_of((block.size() << 32U) | crc32c(0, block));
 }
 
-// Calls `each` with the entry's header, and then with the blocks of its content.
-Status for_each_block(PieceReader& archive, const TarEntry& entry, const PieceSink& each) {
-  SYNOD_TRY(each(entry.header));
-  for (std::uint64_t at = 0; at < entry.padded_size; at += compared_block_size) {
-    SYNOD_TRY_ASSIGN(const ByteView block,
-                     archive.take(std::min(compared_block_size, entry.padded_size - at)));
-    SYNOD_TRY(each(block));
-  }
-  return {};
+// One for each block. The label of an entry's first block is its name, a zero byte and its stamp.
+// That of the others is empty.
+Bytes index_record(const std::string& label, ByteView block) {
+  return word_of(label.size()) + label + word_of(block.size()) + block_hash(block);
 }
-
-Result<TarEntry> read_sorted_entry(PieceReader& archive, const std::string& previous) {
-  SYNOD_TRY_ASSIGN(TarEntry entry, read_tar_entry(archive));
-  if (!entry.header.empty() && is_archived_before(entry.name, previous)) {
-    return Error{ErrorCode::corrupt, "the archive is not sorted by name"};
-  }
-  return entry;
-}
-
-class IndexReader {
- public:
-  explicit IndexReader(PieceSource index) : reader_(std::move(index)) {}
-
-  // Afterwards `name` is empty at the end.
-  Status next() {
-    while (offset < end) {
-      SYNOD_TRY(take_hash());
-    }
-    for (std::string* text : {&name, &stamp}) {
-      SYNOD_TRY_ASSIGN(const std::uint64_t size, take_word(reader_));
-      SYNOD_TRY_ASSIGN(*text, reader_.take(size));
-    }
-    SYNOD_TRY_ASSIGN(block_size_, take_word(reader_));
-    SYNOD_TRY_ASSIGN(end, take_word(reader_));
-    return {};
-  }
-
-  // Of the block at `offset`, which it passes.
-  Result<ByteView> take_hash() {
-    offset = std::min(end, offset + std::exchange(block_size_, compared_block_size));
-    return reader_.take(block_hash_size);
-  }
-
-  std::string name;
-  std::string stamp;
-  std::uint64_t offset = 0;  // in the first archive
-  std::uint64_t end = 0;
-
- private:
-  PieceReader reader_;
-  std::uint64_t block_size_ = 0;
-};
 
 class ChangesWriter {
  public:
-  explicit ChangesWriter(const PieceSink& sink) : sink_(sink) {}
+  ChangesWriter(PieceSource index, const PieceSink& sink) : index_(std::move(index)), sink_(sink) {}
 
-  Status copy(std::uint64_t offset, std::uint64_t size) {
-    if (offset != offset_ + size_) {
-      SYNOD_TRY(flush());
-      offset_ = offset;
+  Result<bool> begin(const std::string& name, const std::string& stamp) {
+    name_ = name;
+    while (is_archived_before(old_.name, name)) {
+      SYNOD_TRY(read_record());
     }
-    size_ += size;
-    return {};
+    const bool is_unchanged = old_.name == name && !stamp.empty() && old_.stamp == stamp;
+    while (is_unchanged && old_.name == name) {
+      SYNOD_TRY(copy_old_block());
+    }
+    return !is_unchanged;
   }
 
-  Status add(ByteView bytes) {
+  Status add(ByteView block) {
+    if (old_.name == name_ && old_.hash == block_hash(block)) {
+      return copy_old_block();
+    }
     SYNOD_TRY(flush());
-    SYNOD_TRY(sink_("A" + word_of(bytes.size())));
-    return sink_(bytes);
+    SYNOD_TRY(sink_("A" + word_of(block.size())));
+    SYNOD_TRY(sink_(block));
+    return old_.name == name_ ? read_record() : Status();
   }
 
- private:
   Status flush() {
     return size_ == 0 ? Status() : sink_("C" + word_of(std::exchange(size_, 0)) + word_of(offset_));
   }
 
+ private:
+  Status read_record() {
+    old_.offset += old_.size;
+    SYNOD_TRY_ASSIGN(const std::uint64_t label_size, take_word(index_));
+    SYNOD_TRY_ASSIGN(const ByteView label, index_.take(label_size));
+    if (!label.empty()) {
+      old_.name = label.substr(0, label.find('\0'));
+      old_.stamp = label.substr(label.find('\0') + 1);
+    }
+    SYNOD_TRY_ASSIGN(old_.size, take_word(index_));
+    SYNOD_TRY_ASSIGN(old_.hash, index_.take(block_hash_size));
+    return {};
+  }
+
+  Status copy_old_block() {
+    if (old_.offset != offset_ + size_) {
+      SYNOD_TRY(flush());
+      offset_ = old_.offset;
+    }
+    size_ += old_.size;
+    return read_record();
+  }
+
+  PieceReader index_;
   const PieceSink& sink_;
-  std::uint64_t offset_ = 0;
+  std::string name_;  // of the current entry
+  struct {
+    std::string name;
+    std::string stamp;
+    std::uint64_t offset = 0;
+    std::uint64_t size = 0;
+    Bytes hash;
+  } old_;                     // the next block of the first archive
+  std::uint64_t offset_ = 0;  // of what is copied, and not flushed yet
   std::uint64_t size_ = 0;
 };
 
@@ -166,7 +156,7 @@ class ChangesReader {
     SYNOD_TRY_ASSIGN(left_, take_word(changes_));
     SYNOD_TRY_ASSIGN(const std::uint64_t offset, copies_ ? take_word(changes_) : first_.position());
     while (first_.position() < offset) {
-      SYNOD_TRY(first_.take(std::min(offset - first_.position(), compared_block_size)));
+      SYNOD_TRY(first_.take(std::min(offset - first_.position(), applied_piece_size)));
     }
     return offset == first_.position() ? Status() : damaged_changes();
   }
@@ -181,69 +171,26 @@ class ChangesReader {
 
 }  // namespace
 
-Status index_archive(PieceSource archive, const StampOf& stamp_of, const PieceSink& index) {
-  PieceReader reader(std::move(archive));
-  for (TarEntry entry;;) {
-    SYNOD_TRY_ASSIGN(entry, read_sorted_entry(reader, entry.name));
-    for (const std::string& text : {entry.name, entry.is_regular ? stamp_of(entry) : ""}) {
-      SYNOD_TRY(index(word_of(text.size()) + text));
-    }
-    SYNOD_TRY(index(word_of(entry.header.size()) + word_of(reader.position() + entry.padded_size)));
-    if (entry.header.empty()) {
-      return reader.drain();
-    }
-    SYNOD_TRY(
-        for_each_block(reader, entry, [&](ByteView block) { return index(block_hash(block)); }));
-  }
+Status index_archive(const Archiver& archiver, const PieceSink& archive, const PieceSink& index) {
+  std::string label;
+  const auto begin = [&label](const std::string& name, const std::string& stamp) {
+    label = name + '\0' + stamp;
+    return true;
+  };
+  const auto add = [&](ByteView block) -> Status {
+    SYNOD_TRY(archive(block));
+    return index(index_record(std::exchange(label, {}), block));
+  };
+  SYNOD_TRY(archiver({begin, add}));
+  return index(index_record("~", ""));  // after all names, so no reader passes it
 }
 
-Result<std::vector<bool>> find_unchanged(
-    PieceSource index,
-    const std::function<bool(const std::string&, const std::string&)>& is_unchanged) {
-  std::vector<bool> unchanged;
-  for (IndexReader old(std::move(index));;) {
-    SYNOD_TRY(old.next());
-    if (old.name.empty()) {
-      return unchanged;
-    }
-    unchanged.push_back(!old.stamp.empty() && is_unchanged(old.name, old.stamp));
-  }
-}
-
-Status write_changes(PieceSource archive, PieceSource index, const std::vector<bool>& unchanged,
-                     const PieceSink& changes) {
-  PieceReader reader(std::move(archive));
-  IndexReader old(std::move(index));
-  ChangesWriter out(changes);
+Status write_changes(const Archiver& archiver, PieceSource index, const PieceSink& changes) {
+  ChangesWriter out(std::move(index), changes);
   SYNOD_TRY(changes(changes_magic));
-  SYNOD_TRY(old.next());
-  std::size_t number = 0;
-  for (std::string previous;;) {
-    SYNOD_TRY_ASSIGN(const TarEntry entry, read_sorted_entry(reader, previous));
-    while (!old.name.empty() &&
-           (entry.header.empty() || is_archived_before(old.name, entry.name))) {
-      // A file also looks unchanged if a link has taken the place of its directory.
-      const bool has_directory = previous.starts_with(old.name.substr(0, old.name.rfind('/') + 1));
-      if (unchanged.at(number++) && has_directory && old.name != previous) {
-        SYNOD_TRY(out.copy(old.offset, old.end - old.offset));
-      }
-      SYNOD_TRY(old.next());
-    }
-    if (entry.header.empty()) {
-      break;
-    }
-    SYNOD_TRY(for_each_block(reader, entry, [&](ByteView block) -> Status {
-      const std::uint64_t offset = old.offset;
-      if (old.name.empty() || old.name != entry.name || offset == old.end) {
-        return out.add(block);
-      }
-      SYNOD_TRY_ASSIGN(const ByteView hash, old.take_hash());
-      return hash == block_hash(block) ? out.copy(offset, block.size()) : out.add(block);
-    }));
-    previous = entry.name;
-  }
-  SYNOD_TRY(reader.drain());
-  SYNOD_TRY(out.add(Bytes(2 * tar_block_size, '\0')));
+  SYNOD_TRY(archiver(
+      {std::bind_front(&ChangesWriter::begin, &out), std::bind_front(&ChangesWriter::add, &out)}));
+  SYNOD_TRY(out.flush());
   return changes("E");
 }
 

@@ -3,12 +3,11 @@
 //
 // Invariant  Changes refer to the first archive in ascending order, so both are read as streams.
 // Source     docs/formats/backup-repository.md.
-// Memory     One block, and one bit for each file.
+// Memory     One block.
 #pragma once
 
 #include <functional>
 #include <string>
-#include <vector>
 
 #include "cli/data/tar_stream.h"
 
@@ -16,18 +15,21 @@ namespace synod::cli {
 
 inline constexpr std::string_view changes_magic = "SYNOD-CHANGES 1\n";
 
-// Of the file with this name, something that differs once it has changed; empty if nothing tells.
-using StampOf = std::function<std::string(const TarEntry&)>;
+// The last entry, whose block ends the archive. The other names begin with a dot.
+inline constexpr char archive_end_name[] = "end";
 
-// Reads the archive, which is sorted by name, and writes an index of its entries and blocks.
-Status index_archive(PieceSource archive, const StampOf& stamp_of, const PieceSink& index);
-// For each entry of the index, what `is_unchanged` says of its name and stamp.
-Result<std::vector<bool>> find_unchanged(
-    PieceSource index,
-    const std::function<bool(const std::string&, const std::string&)>& is_unchanged);
-// `archive` may leave out the unchanged files.
-Status write_changes(PieceSource archive, PieceSource index, const std::vector<bool>& unchanged,
-                     const PieceSink& changes);
+// Takes an archive entry by entry, in the order of is_archived_before().
+struct EntrySink {
+  // Returns whether it wants the entry. `stamp` differs once the file has changed; it is empty if
+  // nothing tells.
+  std::function<Result<bool>(const std::string& name, const std::string& stamp)> begin;
+  PieceSink block;  // the entry's header, and then its content in the parts that are compared
+};
+using Archiver = std::function<Status(const EntrySink&)>;
+
+// Writes the archive, and an index of its entries and blocks.
+Status index_archive(const Archiver& archiver, const PieceSink& archive, const PieceSink& index);
+Status write_changes(const Archiver& archiver, PieceSource index, const PieceSink& changes);
 // The archive of the second pass. `changes` may be one itself; `first` is not read then.
 PieceSource apply_changes(PieceSource first, PieceSource changes);
 

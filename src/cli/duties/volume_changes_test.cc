@@ -26,17 +26,41 @@ PieceSink appending_to(Bytes* all) {
   };
 }
 
-Bytes changes_between(const Files& before, Files after) {
+// The archive of archive_of(). `read` gets the names of the files that are wanted.
+Archiver archiver_of(const Files& files, std::string* read) {
+  return [&files, read](const EntrySink& sink) -> Status {
+    const Bytes empty = archive_of({});
+    SYNOD_TRY(sink.begin(".", ""));
+    SYNOD_TRY(sink.block(empty.substr(0, tar_block_size)));
+    for (const auto& [name, content] : files) {
+      SYNOD_TRY_ASSIGN(const bool is_wanted,
+                       sink.begin(name, std::to_string(std::hash<Bytes>()(content))));
+      const Bytes whole = archive_of({{name, content}});
+      const Bytes entry = whole.substr(tar_block_size, whole.size() - empty.size());
+      read->append(is_wanted ? name : "");
+      for (std::size_t at = 0, size = tar_block_size; is_wanted && at < entry.size();
+           at += std::exchange(size, 65'536)) {
+        SYNOD_TRY(sink.block(ByteView(entry).substr(at, size)));
+      }
+    }
+    SYNOD_TRY(sink.begin(archive_end_name, ""));
+    return sink.block(empty.substr(tar_block_size));
+  };
+}
+
+Bytes index_of(const Files& files) {
+  Bytes first;
   Bytes index;
+  std::string read;
+  EXPECT_TRUE(index_archive(archiver_of(files, &read), appending_to(&first), appending_to(&index)));
+  EXPECT_TRUE(first == archive_of(files));
+  return index;
+}
+
+Bytes changes_between(const Files& before, const Files& after) {
   Bytes changes;
-  EXPECT_TRUE(index_archive(
-      source_of(archive_of(before)), [](const TarEntry&) { return "stamp"; },
-      appending_to(&index)));
-  const auto unchanged =
-      find_unchanged(source_of(index), [&](const std::string& name, const auto&) {
-        return after.contains(name) && after.at(name) == before.at(name) && after.erase(name) == 1;
-      });
-  EXPECT_TRUE(write_changes(source_of(archive_of(after)), source_of(index), *unchanged,
+  std::string read;
+  EXPECT_TRUE(write_changes(archiver_of(after, &read), source_of(index_of(before)),
                             appending_to(&changes)));
   return changes;
 }
@@ -72,6 +96,20 @@ TEST(VolumeChanges, HoldOnlyTheChangedBlockOfALargeFile) {
   Files after = before;
   after["./db"][3'000'000] = 'b';
   EXPECT_LT(changes_between(before, after).size(), 70'000U);
+}
+
+TEST(VolumeChanges, NeedOnlyTheChangedFilesButAllOfTheIndex) {
+  const Bytes index = index_of({{"./a", "same"}, {"./b", "old"}, {"./d", "same"}});
+  const Files after = {{"./a", "same"}, {"./b", "new"}, {"./c", "new"}, {"./d", "same"}};
+  Bytes changes;
+  std::string read;
+  ASSERT_TRUE(write_changes(archiver_of(after, &read), source_of(index), appending_to(&changes)));
+  EXPECT_EQ(read, "./b./c");
+  for (std::size_t size = 0; size < index.size(); ++size) {
+    ASSERT_FALSE(write_changes(archiver_of(after, &read), source_of(index.substr(0, size)),
+                               appending_to(&changes)))
+        << size;
+  }
 }
 
 TEST(VolumeChanges, AnEarlierAgentSendsAWholeArchive) {
