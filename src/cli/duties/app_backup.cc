@@ -65,7 +65,6 @@ class AppBackup {
     SYNOD_TRY_ASSIGN(const StoredData data, list_group());
     SYNOD_TRY(data.owners.contains(name_) ? Status() : check_nothing_left_out(data));
     SYNOD_TRY(take_volumes(data));
-    can_queue_ = data.can_queue;
     // Before the volumes, so that a log position in it is never ahead of them.
     SYNOD_TRY_ASSIGN(state_, read_app_state(session_, target_, "/" + name_, app_["labels"]));
     SYNOD_TRY(read_group(data));
@@ -579,10 +578,7 @@ class AppBackup {
           .set("with_volumes", volumes)
           .set("held", holds ? volumes : json::Value::Array());
     }
-    if (can_queue_) {
-      request.set("queue", true);
-    }
-    return request.set("live", is_live);
+    return request.set("queue", true).set("live", is_live);
   }
 
   Status save_copy(const Copy& copy) {
@@ -691,7 +687,6 @@ class AppBackup {
   json::Value app_;
   json::Value state_;
   Duration timeout_;
-  bool can_queue_ = false;
   bool was_refused_ = false;  // the last pass of the current copy, so that nothing was stopped
   AppVolumes volumes_;
   // It, and the apps whose volumes are copied with its own, as they were at the start.

@@ -162,10 +162,7 @@ Result<json::Value> await_backup(Session& session, const Target& target, json::V
                                  Duration limit) {
   const std::int64_t before = schedule["runs"].as_int();
   stdio::println(stderr, " making a backup; it continues if you interrupt this command");
-  for (Waiting waiting(session, limit);
-       schedule["finished_runs"].as_int(schedule["runs"].as_int() -
-                                        (schedule["running_on"].as_string().empty() ? 0 : 1)) <=
-       before;) {
+  for (Waiting waiting(session, limit); schedule["finished_runs"].as_int() <= before;) {
     if (!waiting.goes_on() || !session.wait(Duration::millis(500))) {
       return Error{ErrorCode::timed_out, "the backup continues: synod backups status"};
     }

@@ -128,7 +128,6 @@ StoredData stored_data_in(const json::Value& listing) {
   find_sharers(targets, &data.owners);
   add_jobs(listing["jobs"], &data);
   data.awaits_nodes = listing["awaits_nodes"].as_bool();
-  data.can_queue = listing["targets"].is_array();
   return data;
 }
 

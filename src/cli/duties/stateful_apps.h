@@ -41,7 +41,6 @@ struct StoredData {
   std::map<std::string, std::string> unprotected;  // by path: the directories that get no backup
   std::map<std::string, VolumesOnAgents> jobs;     // by id: what each writes to
   bool awaits_nodes = false;  // of a restored cluster, which may have newer data than any backup
-  bool can_queue = false;     // the app scheduler lets backups wait for others
 };
 
 // From the app scheduler's list of volumes.
