@@ -2,7 +2,6 @@
 
 #include <archive.h>
 #include <archive_entry.h>
-#include <dirent.h>
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <linux/magic.h>
@@ -18,6 +17,7 @@
 #include <memory>
 #include <vector>
 
+#include "platform/machine/disk.h"
 #include "platform/machine/posix/descriptor.h"
 
 namespace synod::cli {
@@ -35,29 +35,6 @@ bool is_kernel_file_system(int directory) {
       CGROUP2_SUPER_MAGIC, DEVPTS_SUPER_MAGIC, DEBUGFS_MAGIC};
   struct statfs facts {};
   return ::fstatfs(directory, &facts) == 0 && std::ranges::contains(types, facts.f_type);
-}
-
-// The last one first.
-Result<std::vector<std::string>> names_in_directory(int directory, const std::string& path) {
-  const std::unique_ptr<DIR, int (*)(DIR*)> listing(
-      ::fdopendir(::fcntl(directory, F_DUPFD_CLOEXEC, 0)), ::closedir);
-  std::vector<std::string> names;
-  while (listing != nullptr) {
-    errno = 0;
-    // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread has this listing
-    const dirent* entry = ::readdir(listing.get());
-    if (entry == nullptr) {
-      break;
-    }
-    if (const std::string_view name = entry->d_name; name != "." && name != "..") {
-      names.emplace_back(name);
-    }
-  }
-  if (errno != 0) {
-    return machine::last_error(path);
-  }
-  std::ranges::sort(names, std::greater());
-  return names;
 }
 
 // libarchive 3.6 gives a sparse file the name that it has shortened for the old header, so the file
@@ -157,8 +134,8 @@ class DirectoryArchive {
  private:
   struct OpenDirectory {
     Descriptor descriptor;
-    std::string name;  // "./data/"
-    std::vector<std::string> left = {};
+    std::string name;                    // "./data/"
+    std::vector<std::string> left = {};  // the last one first
   };
 
   Status checked(la_ssize_t code, archive* by) const {
@@ -306,7 +283,10 @@ class DirectoryArchive {
     SYNOD_TRY(write_header(entry.get()));
     OpenDirectory directory{std::move(opened), name_ + "/"};
     if (!is_kernel_file_system(directory.descriptor.get())) {
-      SYNOD_TRY_ASSIGN(directory.left, names_in_directory(directory.descriptor.get(), name_));
+      const std::string path = fmt::format("/proc/self/fd/{}", directory.descriptor.get());
+      SYNOD_TRY_ASSIGN(directory.left, machine::make_disk()->list(path).transform_error(
+                                           std::bind_front(with_context, name_)));
+      std::ranges::reverse(directory.left);
     }
     open_.push_back(std::move(directory));
     return {};

@@ -1,7 +1,6 @@
 #include "cli/duties/repository.h"
 
 #include <fmt/format.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -27,17 +26,6 @@ constexpr int staging_slots = 100;
 constexpr char number_prefix[] = "number-";
 // Their ids are arguments. The next pruning takes the rest.
 constexpr std::size_t forgotten_max = 10'000;
-
-// Its parent may be writable for everybody.
-Status make_private_directory(const std::string& path) {
-  ::mkdir(path.c_str(), S_IRWXU);
-  struct stat facts {};
-  const bool is_private = ::lstat(path.c_str(), &facts) == 0 && S_ISDIR(facts.st_mode) &&
-                          facts.st_uid == ::geteuid() && (facts.st_mode & 077U) == 0;
-  return is_private ? Status()
-                    : Error{ErrorCode::io, "cannot make the private directory " + path +
-                                               "; SYNOD_STAGING_DIR names another place"};
-}
 
 }  // namespace
 
@@ -78,17 +66,21 @@ Result<std::unique_ptr<Repository>> Repository::open(Session& session, const jso
   const std::string base = absolute_path(chosen.empty() ? parent : chosen);
   const std::string staging = fmt::format("{}/synod-staging-{}", base, ::geteuid());
   SYNOD_TRY(disk.make_directories(base));
-  SYNOD_TRY(make_private_directory(staging));
+  // Its parent may be writable for everybody.
+  if (!disk.make_own_directory(staging, ports::Disk::Passage::closed)) {
+    return Error{ErrorCode::io, "cannot make the private directory " + staging +
+                                    "; SYNOD_STAGING_DIR names another place"};
+  }
   for (int slot = 1; made->lock_ == nullptr; ++slot) {
     const std::string own = fmt::format("{}/{}", staging, slot);
-    SYNOD_TRY(make_private_directory(own));
+    SYNOD_TRY(disk.make_passing_directories(own));
     if (auto lock = disk.lock(own); lock || slot == staging_slots) {
       SYNOD_TRY_ASSIGN(made->lock_, std::move(lock));
     }
     made->directory_ = own + "/files";
   }
   static_cast<void>(disk.remove_tree(made->directory_).has_value());
-  SYNOD_TRY(make_private_directory(made->directory_));
+  SYNOD_TRY(disk.make_passing_directories(made->directory_));
   // restic drops the mark from a password file. 0.7.0 has created repositories with it.
   if (std::string& password = environment["RESTIC_PASSWORD"];
       password.starts_with(byte_order_mark) && !made->probe(false, false)) {

@@ -1,20 +1,15 @@
 #include "cli/duties/snapshots.h"
 
 #include <algorithm>
-#include <ctime>
 #include <map>
+
+#include "platform/base/text/utc.h"
 
 namespace synod::cli {
 namespace {
 
 constexpr std::size_t short_snapshot_id_size = 8;
 constexpr int snapshots_kept_min = 3;
-
-std::int64_t seconds_of(const BackupSnapshot& snapshot) {
-  std::tm parts{};
-  ::strptime(snapshot.time.c_str(), "%FT%T", &parts);
-  return ::timegm(&parts);
-}
 
 }  // namespace
 
@@ -70,7 +65,7 @@ std::vector<std::string> expired_snapshots(const BackupSnapshots& snapshots, std
   std::vector<std::string> expired;
   for (const BackupSnapshot& one : snapshots) {
     Series& series = all[{one.app, one.instance}];
-    const std::int64_t at_s = seconds_of(one);
+    const std::int64_t at_s = text::parse_utc(one.time + "Z").value_or({}).millis / 1000;
     if (series.count++ != 0) {
       series.age_s += std::clamp<std::int64_t>(series.last_s - at_s, 0, 2 * every_s);
     }

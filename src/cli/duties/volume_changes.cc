@@ -1,6 +1,7 @@
 #include "cli/duties/volume_changes.h"
 
 #include <algorithm>
+#include <bit>
 #include <memory>
 #include <utility>
 
@@ -15,20 +16,14 @@ constexpr std::size_t applied_piece_size = std::size_t{2} << 20U;
 Error damaged_changes() { return {ErrorCode::corrupt, "the changes of a volume are damaged"}; }
 
 Bytes word_of(std::uint64_t number) {
-  Bytes word(sizeof(number), '\0');
-  for (std::size_t i = 0; i < word.size(); ++i) {
-    word[i] = static_cast<char>(number >> (56 - 8 * i));
-  }
-  return word;
+  ByteWriter word;
+  word.u64(std::byteswap(number));
+  return word.take();
 }
 
 Result<std::uint64_t> take_word(PieceReader& reader) {
   SYNOD_TRY_ASSIGN(const ByteView word, reader.take(sizeof(std::uint64_t)));
-  std::uint64_t number = 0;
-  for (const char byte : word) {
-    number = (number << 8U) | static_cast<unsigned char>(byte);
-  }
-  return number;
+  return std::byteswap(ByteReader(word).u64());
 }
 
 // Its size and 96 bits of two unrelated hashes. SHA-256 would keep the app stopped several times as
