@@ -8,7 +8,6 @@
 #include "cli/data/tar_stream.h"
 #include "platform/access/digest.h"
 #include "server/calls/services_client.h"
-#include "server/config/secret_file.h"
 #include "server/duties/node_backups.h"
 
 namespace synod::cli {
@@ -139,9 +138,8 @@ SavedContent save_content(Session& session, const Target& target, Repository& re
                  ? save_object(session, target, repository, object, marker)
                  : Error{ErrorCode::timed_out, "it waits for the next backup"};
     }
-    done = done ? write_secret(repository.path_of(marker), object.text()) : done;
     if (done) {
-      saved.members.push_back(marker);
+      saved.marks.push_back(marker);
     } else {
       saved.problems["/" + object.name_space] = "an upload: " + problem_line(done);
     }

@@ -15,7 +15,7 @@
 namespace synod::cli {
 
 struct SavedContent {
-  Repository::Words members;                    // staged, for the cluster's snapshot
+  Repository::Words marks;                      // for the cluster's snapshot
   std::map<std::string, std::string> problems;  // by the path of a namespace
 };
 // Saves what none of the `snapshots` has. No failure holds up the cluster's backup.

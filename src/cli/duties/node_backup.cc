@@ -104,8 +104,7 @@ class BackupRun {
     }
     SYNOD_TRY(run_synod(session_, std::move(arguments), {.limit = cluster_backup_time_max}));
     SavedContent content = save_content(session_, target_, repository_, snapshots);
-    content.members.insert(content.members.begin(), {cluster_member, super_member});
-    SYNOD_TRY(repository_.save(cluster_tag, content.members));
+    SYNOD_TRY(repository_.save(cluster_tag, {cluster_member, super_member}, content.marks));
     return content;
   }
 

@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <cstdlib>
 #include <set>
 
@@ -160,29 +159,21 @@ Result<std::vector<Repository::Snapshot>> Repository::snapshots() {
   return all;
 }
 
-Status Repository::save(const std::string& tags, const Words& members) {
-  Status saved = save_at("", tags, members);
-  remove_files(members);
-  return saved;
-}
-
-Status Repository::save_at(const std::string& time, const std::string& tags, const Words& members) {
+Status Repository::save(const std::string& tags, const Words& files, Words marks,
+                        const std::string& time) {
   Words arguments = {"backup", "--force", "--host=synod", "--tag=synod," + tags};
   if (!time.empty()) {
     arguments.push_back("--time=" + time.substr(0, utc_time_size));
     std::ranges::replace(arguments.back(), 'T', ' ');
   }
-  arguments.append_range(members);
-  arguments.push_back(number_prefix + std::to_string(number));
-  SYNOD_TRY(write_secret(path_of(arguments.back()), arguments.back()));
+  marks.push_back(number_prefix + std::to_string(number));
+  for (const std::string& mark : marks) {
+    SYNOD_TRY(write_secret(path_of(mark), mark));
+  }
+  arguments.append_range(files);
+  arguments.append_range(marks);
   SYNOD_TRY(restic(std::move(arguments)));
   return {};
-}
-
-void Repository::remove_files(const Words& members) const {
-  for (const std::string& member : members) {
-    std::remove(path_of(member).c_str());
-  }
 }
 
 Status Repository::save_stream(const std::string& name, const PieceSource& source) {

@@ -40,11 +40,10 @@ class Repository {
   Result<std::string> probe(bool may_create, bool writes);
   // Ours, the newest first.
   Result<std::vector<Snapshot>> snapshots();
-  // Removes the files afterwards.
-  Status save(const std::string& tags, const Words& members);
-  // Keeps the files. `time`: as that of a Snapshot; empty: now.
-  Status save_at(const std::string& time, const std::string& tags, const Words& members);
-  void remove_files(const Words& members) const;
+  // `files` are staged, and stay. It writes the `marks`, which are files whose names say all.
+  // `time`: as that of a Snapshot; empty: now.
+  Status save(const std::string& tags, const Words& files, Words marks = {},
+              const std::string& time = "");
   // A stream that fails may be stored in part. It counts only once a snapshot refers to it.
   Status save_stream(const std::string& name, const PieceSource& source);
   // A member, or a stream that snapshots() has seen. restic starts with the first piece.

@@ -170,27 +170,24 @@ Status CopyWriter::read_volumes(VolumeOperation& operation, const json::Value& r
 Status CopyWriter::commit(const std::vector<std::pair<std::string, json::Value>>& snapshots,
                           std::int64_t cycle) {
   const std::string time = snapshots.size() == 1 ? "" : text::utc_seconds(session_.lane().wall());
+  Repository::Words files = staged_;
+  files.emplace_back(layout_2_member);
   for (const auto& snapshot : snapshots) {
-    Repository::Words members = {layout_2_member, copy_prefix + id_,
-                                 cycle_prefix + std::to_string(cycle)};
-    const std::size_t without_sizes = members.size();
+    Repository::Words marks;
     for (const auto& [name_space, share] : shares_) {
       if (&snapshot == &snapshots.back() && share.size != 0) {
-        members.push_back(share.limit.size_prefix + std::to_string(share.size));
+        marks.push_back(share.limit.size_prefix + std::to_string(share.size));
       }
     }
-    if (members.size() == without_sizes) {
-      members.push_back(shares_.begin()->second.limit.size_prefix + "0");
+    if (marks.empty()) {
+      marks.push_back(shares_.begin()->second.limit.size_prefix + "0");
     }
-    const Repository::Words own = members;
-    for (const std::string& name : own) {
-      SYNOD_TRY(write_secret(repository_.path_of(name),
-                             name == layout_2_member ? json::to_string(snapshot.second) : name));
-    }
-    members.append_range(staged_);
-    const Status saved = repository_.save_at(time, snapshot.first, members);
-    repository_.remove_files(!saved || &snapshot == &snapshots.back() ? members : own);
-    SYNOD_TRY(saved);
+    marks.insert(marks.end(), {copy_prefix + id_, cycle_prefix + std::to_string(cycle)});
+    SYNOD_TRY(write_secret(repository_.path_of(layout_2_member), json::to_string(snapshot.second)));
+    SYNOD_TRY(repository_.save(snapshot.first, files, marks, time));
+  }
+  for (const std::string& name : staged_) {
+    std::remove(repository_.path_of(name).c_str());
   }
   return {};
 }
