@@ -137,26 +137,21 @@ Result<Bytes> Program::read() {
   return std::exchange(data_.received, {});
 }
 
-Status Program::write(Bytes piece) {
-  if (data_.is_open) {
-    data_.stream->write(std::move(piece));
-  }
-  SYNOD_TRY(
-      wait_until([this] { return exit_ || !data_.is_open || data_.stream->buffered() == 0; }));
-  if (data_.is_open && !exit_) {
-    return {};
-  }
-  SYNOD_TRY(finish());
-  return failure(ErrorCode::io, "it has not read all of its input");
-}
-
-Status Program::write_all(const std::function<Result<Bytes>()>& source) {
+Status Program::write_all(const PieceSource& source) {
   for (;;) {
     SYNOD_TRY_ASSIGN(Bytes piece, source());
     if (piece.empty()) {
       return finish();
     }
-    SYNOD_TRY(write(std::move(piece)));
+    if (data_.is_open) {
+      data_.stream->write(std::move(piece));
+    }
+    SYNOD_TRY(
+        wait_until([this] { return exit_ || !data_.is_open || data_.stream->buffered() == 0; }));
+    if (!data_.is_open || exit_) {
+      SYNOD_TRY(finish());
+      return failure(ErrorCode::io, "it has not read all of its input");
+    }
   }
 }
 
@@ -175,14 +170,15 @@ Status Program::finish() {
   return failure(ErrorCode::io, ports::to_string(exit));
 }
 
-Status run_synod(Session& session, std::vector<std::string> arguments, Program::Options options) {
+Status run_synod(Session& session, std::vector<std::string> arguments, Program::Options options,
+                 const PieceSource& input) {
   ports::ProcessSpec spec;
   arguments.insert(arguments.begin(), own_path());
   spec.argv = std::move(arguments);
   spec.env = own_environment();
   SYNOD_TRY_ASSIGN(const auto program,
                    Program::start(session, std::move(spec), std::move(options)));
-  return program->finish();
+  return program->write_all(input);
 }
 
 }  // namespace synod::cli

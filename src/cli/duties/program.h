@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 
+#include "cli/data/tar_stream.h"
 #include "server/session/session.h"
 
 namespace synod::cli {
@@ -33,9 +34,7 @@ class Program {
   // The next piece of its output; an empty one once it has succeeded.
   Result<Bytes> read();
   // Until the source returns an empty piece. Then as finish().
-  Status write_all(const std::function<Result<Bytes>()>& source);
-  // Ends its input, and waits for its end.
-  Status finish();
+  Status write_all(const PieceSource& source);
 
  private:
   struct End final : ports::StreamHandler {
@@ -51,7 +50,8 @@ class Program {
   };
 
   Program(Session& session, Options options) : session_(session), options_(std::move(options)) {}
-  Status write(Bytes piece);
+  // Ends its input, and waits for its end.
+  Status finish();
   Status wait_until(const std::function<bool()>& holds);
   void wake();
   Error failure(ErrorCode code, const std::string& how) const;
@@ -68,7 +68,8 @@ class Program {
 };
 
 // Runs this binary to its end.
-Status run_synod(Session& session, std::vector<std::string> arguments, Program::Options options);
+Status run_synod(Session& session, std::vector<std::string> arguments, Program::Options options,
+                 const PieceSource& input = source_of({}));
 // The first and the last lines of a standard error, without Go's stack traces.
 std::string cause_in(std::string_view errors);
 

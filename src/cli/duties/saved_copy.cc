@@ -219,12 +219,8 @@ Status try_extraction(Session& session, const Repository& repository, const Save
     std::error_code error;
     std::filesystem::remove_all(directory, error);
     SYNOD_TRY(session.machine().disk().make_directories(directory));
-    ports::ProcessSpec spec;
-    spec.argv = {own_path(), "export-volume", "try", directory};
-    SYNOD_TRY_ASSIGN(const auto program,
-                     Program::start(session, std::move(spec),
-                                    {.pipe = Program::Pipe::input, .name = "the extraction"}));
-    SYNOD_TRY(program->write_all(read()));
+    SYNOD_TRY(run_synod(session, {"export-volume", "try", directory},
+                        {.pipe = Program::Pipe::input, .name = "the extraction"}, read()));
   }
   return {};
 }
