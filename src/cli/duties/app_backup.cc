@@ -57,18 +57,17 @@ class AppBackup {
         master_(master),
         repository_(repository),
         job_(job),
-        name_(job["path"].as_string().substr(1)) {}
+        name_(job["path"].as_string().substr(1)) {
+    for (const json::Value& path : job["others"].items()) {
+      names_.emplace(path.as_string().substr(1));
+    }
+  }
 
   Result<json::Value> run() {
-    SYNOD_TRY_ASSIGN(app_, app_definition(session_, target_, name_));
-    SYNOD_TRY_ASSIGN(timeout_, backup_timeout(app_));
     SYNOD_TRY_ASSIGN(const StoredData data, list_group());
-    SYNOD_TRY(data.owners.contains(name_) ? Status() : check_nothing_left_out(data));
-    SYNOD_TRY(take_volumes(data));
-    // Before the volumes, so that a log position in it is never ahead of them.
-    SYNOD_TRY_ASSIGN(state_, read_app_state(session_, target_, "/" + name_, app_["labels"]));
     SYNOD_TRY(read_group(data));
-    SYNOD_TRY(read_sharers(data));
+    SYNOD_TRY(read_users(data));
+    SYNOD_TRY_ASSIGN(timeout_, backup_timeout(users_.at(name_).app));
     // The repository says which copies are finished, also after the loss of their node.
     if (job_["attempt"].as_int() != 0) {
       SYNOD_TRY_ASSIGN(const auto snapshots, repository_.snapshots());
@@ -115,19 +114,24 @@ class AppBackup {
     }
   };
 
+  // It also renews the volumes of `users_`.
   Result<StoredData> list_group() {
-    std::set<std::string> names = {name_};
-    for (const json::Value& path : job_["others"].items()) {
-      names.emplace(path.as_string().substr(1));
+    SYNOD_TRY_ASSIGN(StoredData data, stored_data(session_, target_, names_));
+    if (data.owners[name_].instances.empty()) {
+      SYNOD_TRY(check_nothing_left_out(data));
+      return Error{ErrorCode::not_found, "it has no volumes any more"};
     }
-    return stored_data(session_, target_, names);
+    for (auto& [name, user] : users_) {
+      user.volumes = data.owners[name];
+    }
+    return data;
   }
 
   bool is_idle(const std::string& name) const { return !group_.at(name).idle_ids.empty(); }
 
   Status check_nothing_left_out(const StoredData& data) const {
     for (const auto& [path, directory] : data.unprotected) {
-      if (path == "/" + name_ || std::ranges::contains(job_["others"].items(), json::Value(path))) {
+      if (path.starts_with('/') && names_.contains(path.substr(1))) {
         return Error{
             ErrorCode::unsupported,
             fmt::format(
@@ -136,23 +140,6 @@ class AppBackup {
       }
     }
     return {};
-  }
-
-  Status take_volumes(const StoredData& data) {
-    const auto found = data.owners.find(name_);
-    if (found == data.owners.end() || found->second.instances.empty()) {
-      return Error{ErrorCode::not_found, "it has no volumes any more"};
-    }
-    volumes_ = found->second;
-    for (auto& [name, user] : users_) {
-      user.volumes = data.owners.contains(name) ? data.owners.at(name) : AppVolumes();
-    }
-    return {};
-  }
-
-  Status refresh() {
-    SYNOD_TRY_ASSIGN(const StoredData data, list_group());
-    return take_volumes(data);
   }
 
   // Also if it has a backup of its own, since a restore of the app replaces all of its data too.
@@ -166,25 +153,20 @@ class AppBackup {
   }
 
   Status read_group(const StoredData& data) {
-    group_[name_] = volumes_;
-    const json::Value::Array& others = job_["others"].items();
-    for (const json::Value& path : others) {
-      const std::string name(path.as_string().substr(1));
-      const auto found = data.owners.find(name);
-      if (found == data.owners.end()) {
+    for (const auto& [name, volumes] : data.owners) {
+      if (!names_.contains(name)) {
         continue;
       }
       SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
-      const std::string& with = found->second.saved_with;
-      if (!is_saved_with_other(name, found->second, app) ||
-          (with != name_ && !std::ranges::contains(others, json::Value("/" + with)))) {
-        group_[name] = found->second;
+      if (name == name_ || !is_saved_with_other(name, volumes, app) ||
+          !names_.contains(volumes.saved_with)) {
+        group_[name] = volumes;
       }
     }
     return {};
   }
 
-  Status read_sharers(const StoredData& data) {
+  Status read_users(const StoredData& data) {
     for (const auto& [name, volumes] : data.owners) {
       std::set<std::string> within;
       for (const auto& member : group_) {
@@ -195,14 +177,11 @@ class AppBackup {
       if (within.empty() && !group_.contains(name)) {
         continue;
       }
-      if (name == name_) {
-        users_[name] = {app_, state_, within, volumes};
-        continue;
-      }
       SYNOD_TRY_ASSIGN(const json::Value app, app_definition(session_, target_, name));
       if (!group_.contains(name) && (app.is_null() || opts_out(app))) {
         continue;
       }
+      // Before the volumes, so that a log position in it is never ahead of them.
       SYNOD_TRY_ASSIGN(const json::Value state,
                        read_app_state(session_, target_, "/" + name, app["labels"]));
       users_[name] = {app, state, within, volumes};
@@ -249,7 +228,7 @@ class AppBackup {
   }
 
   Status save_copies() {
-    const std::string_view mode = app_["labels"]["backup.mode"].as_string();
+    const std::string_view mode = users_.at(name_).app["labels"]["backup.mode"].as_string();
     if (!mode.empty() && mode != "each" && mode != "one") {
       return Error{ErrorCode::invalid_argument, "the label backup.mode must be each, one or off"};
     }
@@ -299,8 +278,8 @@ class AppBackup {
   // One for each group of volumes on each node. An app by itself with named volumes has one for
   // all.
   std::vector<Copy> copies() const {
-    if (group_.size() == 1 && is_saved_by_node(name_) && !is_global(app_)) {
-      return {{name_, "", "", {{name_, numbers_of(volumes_)}}}};
+    if (group_.size() == 1 && is_saved_by_node(name_) && !is_global(users_.at(name_).app)) {
+      return {{name_, "", "", {{name_, numbers_of(group_.at(name_))}}}};
     }
     std::map<std::string, std::map<std::string, AppVolumes>> by_agent;
     for (const auto& [app, volumes] : group_) {
@@ -451,11 +430,11 @@ class AppBackup {
   // Returns whether the copy can be live: each of its apps has made a dump. The volumes of a job
   // then only need that no run uses them.
   Result<bool> dump_all(const Copy& copy) {
-    bool is_live = !is_idle(copy.app) || volumes_.is_read_only;
+    bool is_live = !is_idle(copy.app) || group_.at(name_).is_read_only;
     for (const auto& [name, numbers] : copy.members) {
       User& one = users_.at(name);
       SYNOD_TRY_ASSIGN(one.has_dump, dump(name, one.app, running_in(copy, name)));
-      is_live &= one.has_dump || volumes_.is_read_only || is_idle(name);
+      is_live &= one.has_dump || group_.at(name_).is_read_only || is_idle(name);
     }
     for (auto& [name, one] : users_) {
       if (is_live && !copy.members.contains(name)) {
@@ -531,7 +510,7 @@ class AppBackup {
         .set("has_restore_command", own["has_restore_command"])
         .set("sharers", sharers)
         .set("other_writers", group)
-        .set("consistent", !is_live || volumes_.is_read_only || is_idle(app));
+        .set("consistent", !is_live || group_.at(name_).is_read_only || is_idle(app));
   }
 
   Status commit(const Copy& copy, bool is_live, CopyWriter& writer) const {
@@ -599,7 +578,7 @@ class AppBackup {
                              copy.instance));
     }
     if (!is_live) {
-      SYNOD_TRY(refresh());
+      SYNOD_TRY(list_group());
       SYNOD_TRY(check_may_stop(copy));
     }
     VolumeOperation last(session_, target_, app_wait_max);
@@ -684,11 +663,9 @@ class AppBackup {
   Repository& repository_;
   const json::Value& job_;
   const std::string name_;
-  json::Value app_;
-  json::Value state_;
+  std::set<std::string> names_ = {name_};  // of the job
   Duration timeout_;
   bool was_refused_ = false;  // the last pass of the current copy, so that nothing was stopped
-  AppVolumes volumes_;
   // It, and the apps whose volumes are copied with its own, as they were at the start.
   std::map<std::string, AppVolumes> group_;
   std::map<std::string, User> users_;  // those, and the apps that have no further volumes
