@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <ranges>
 #include <set>
 
 #include "cli/client/waiting.h"
@@ -190,11 +191,7 @@ class AppBackup {
   }
 
   static Numbers numbers_of(const AppVolumes& volumes) {
-    Numbers numbers;
-    for (const auto& [number, one] : volumes.instances) {
-      numbers.push_back(number);
-    }
-    return numbers;
+    return std::views::keys(volumes.instances) | std::ranges::to<Numbers>();
   }
 
   Numbers running(const std::string& name, Numbers numbers) const {
@@ -631,11 +628,9 @@ class AppBackup {
       }
     }
     std::set<std::string> serving = serving_instances(state, user.app);
-    for (const auto& [number, one] : user.volumes.instances) {
-      if (one.is_lost) {
-        serving.erase(number);
-      }
-    }
+    const auto& known = user.volumes.instances;
+    std::erase_if(serving,
+                  [&](const auto& one) { return known.contains(one) && known.at(one).is_lost; });
     if (std::ssize(serving) >= desired) {
       return {};
     }

@@ -1,5 +1,7 @@
 #include "cli/duties/backup_groups.h"
 
+#include <ranges>
+
 #include "orchestration/controllers/volumes/core/groups.h"
 
 namespace synod::cli {
@@ -22,11 +24,9 @@ std::vector<std::set<std::string>> backup_groups(const std::map<std::string, App
       uses.push_back({name, {agent, "job " + job}});
     }
   }
-  std::vector<std::set<std::string>> groups;
-  for (services::volume_ops::VolumeGroup& one : services::volume_ops::group_volumes(uses)) {
-    groups.push_back(std::move(one.writers));
-  }
-  return groups;
+  const auto groups = services::volume_ops::group_volumes(uses);
+  return {std::from_range,
+          std::views::transform(groups, &services::volume_ops::VolumeGroup::writers)};
 }
 
 }  // namespace synod::cli

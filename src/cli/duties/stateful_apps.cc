@@ -1,5 +1,7 @@
 #include "cli/duties/stateful_apps.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdlib>
 
@@ -9,6 +11,9 @@ namespace synod::cli {
 namespace {
 
 constexpr std::size_t names_size_max = 2000;  // in a URL
+
+// "shop/" of "shop/db". Apps outside folders count as one namespace.
+std::string folder_of_app(const std::string& name) { return name.substr(0, name.find('/') + 1); }
 
 void add_volume(const json::Value& row, const std::string& number, bool writes, AppVolumes* owner) {
   owner->has_persistent |= row["type"].as_string() == "persistent";
@@ -101,7 +106,12 @@ void add_jobs(const json::Value& rows, StoredData* data) {
 
 }  // namespace
 
-StoredData stored_data_in(const json::Value& listing) {
+Result<StoredData> stored_data(Session& session, const Target& target,
+                               const std::set<std::string>& names) {
+  const std::string around = fmt::to_string(fmt::join(names, "\n"));
+  SYNOD_TRY_ASSIGN(
+      const json::Value listing,
+      list_backup_targets(session, target, around.size() > names_size_max ? "" : around));
   StoredData data;
   for (const char* list : {"volumes", "directories"}) {
     for (const json::Value& row : listing[list].items()) {
@@ -122,28 +132,14 @@ StoredData stored_data_in(const json::Value& listing) {
     }
   }
   std::set<std::string> targets;
-  for (const json::Value& target : listing["targets"].items()) {
-    add_target(target, &data.owners[*targets.emplace(target["name"].as_string()).first]);
+  for (const json::Value& row : listing["targets"].items()) {
+    add_target(row, &data.owners[*targets.emplace(row["name"].as_string()).first]);
   }
   find_sharers(targets, &data.owners);
   add_jobs(listing["jobs"], &data);
   data.awaits_nodes = listing["awaits_nodes"].as_bool();
   return data;
 }
-
-Result<StoredData> stored_data(Session& session, const Target& target,
-                               const std::set<std::string>& names) {
-  std::string around;
-  for (const std::string& name : names) {
-    around.append(around.empty() ? "" : "\n").append(name);
-  }
-  SYNOD_TRY_ASSIGN(
-      const json::Value listing,
-      list_backup_targets(session, target, around.size() > names_size_max ? "" : around));
-  return stored_data_in(listing);
-}
-
-std::string folder_of_app(const std::string& name) { return name.substr(0, name.find('/') + 1); }
 
 bool is_within_name(std::string_view name, std::string_view group) {
   return group.empty() || name == group || (name.starts_with(group) && name[group.size()] == '/');

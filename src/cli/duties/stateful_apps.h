@@ -43,9 +43,8 @@ struct StoredData {
   bool awaits_nodes = false;  // of a restored cluster, which may have newer data than any backup
 };
 
-// From the app scheduler's list of volumes.
-StoredData stored_data_in(const json::Value& listing);
-// With `names`, it may have only these owners and those that are linked to them.
+// From the app scheduler's list of volumes. With `names`, it may have only these owners and those
+// that are linked to them.
 Result<StoredData> stored_data(Session& session, const Target& target,
                                const std::set<std::string>& names = {});
 // `instance`: a number, or empty for all.
@@ -59,8 +58,6 @@ bool are_linked(const AppVolumes& one, const AppVolumes& other);
 // With only the instances and volumes of that agent; of all if it is empty.
 AppVolumes part_on(AppVolumes app, const std::string& agent);
 inline bool is_global(const json::Value& app) { return app["mode"].as_string() == "global"; }
-// "shop/" of "shop/db". Apps outside folders count as one namespace.
-std::string folder_of_app(const std::string& name);
 // "shop/db" is within "shop/db", "shop" and "".
 bool is_within_name(std::string_view name, std::string_view group);
 
