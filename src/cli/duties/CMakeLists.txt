@@ -1,4 +1,4 @@
 synod_folder(cli/duties LINKS synod_base synod_json synod_ports synod_machine synod_http synod_server_config
   synod_server_session synod_server_duties synod_server_node synod_cli_client synod_cli_cluster synod_cli_data
-  synod_cli_nodes synod_cli_zk synod_services_spec synod_cli_content synod_controllers_volumes_core synod_controllers_volumes_core
+  synod_cli_nodes synod_cli_zk synod_services_spec synod_cli_content synod_controllers_volumes_core synod_agent_io
   TEST_LINKS synod_cli)

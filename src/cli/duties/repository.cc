@@ -110,7 +110,8 @@ Result<std::unique_ptr<Program>> Repository::start(Words arguments, Program::Pip
 }
 
 Result<Bytes> Repository::restic(Words arguments, Duration limit) {
-  SYNOD_TRY_ASSIGN(const auto program, start(std::move(arguments), Program::Pipe::output, limit));
+  SYNOD_TRY_ASSIGN(const auto program,
+                   start(std::move(arguments), Program::Pipe::reads_output, limit));
   return read_all([&program] { return program->read(); });
 }
 
@@ -180,7 +181,7 @@ Status Repository::save_stream(const std::string& name, const PieceSource& sourc
   const std::string tags = fmt::format("--tag={},number={}", stream_tag, number);
   SYNOD_TRY_ASSIGN(const auto program, start({"backup", "--force", "--host=synod", tags, "--stdin",
                                               "--stdin-filename=" + name},
-                                             Program::Pipe::input));
+                                             Program::Pipe::writes_input));
   return program->write_all(source);
 }
 
@@ -189,7 +190,7 @@ PieceSource Repository::read(const Snapshot& snapshot, const std::string& name) 
   return [this, id, name, program = std::shared_ptr<Program>()]() mutable -> Result<Bytes> {
     if (program == nullptr) {
       SYNOD_TRY_ASSIGN(program,
-                       start({"dump", "--no-lock", id, "/" + name}, Program::Pipe::output));
+                       start({"dump", "--no-lock", id, "/" + name}, Program::Pipe::reads_output));
     }
     return program->read();
   };

@@ -219,8 +219,8 @@ Status try_extraction(Session& session, const Repository& repository, const Save
     std::error_code error;
     std::filesystem::remove_all(directory, error);
     SYNOD_TRY(session.machine().disk().make_directories(directory));
-    SYNOD_TRY(run_synod(session, {"export-volume", "try", directory},
-                        {.pipe = Program::Pipe::input, .name = "the extraction"}, read()));
+    SYNOD_TRY(run_synod(session, {"export-volume", "try", directory}, {.name = "the extraction"},
+                        read()));
   }
   return {};
 }

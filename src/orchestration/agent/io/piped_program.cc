@@ -1,5 +1,6 @@
 #include "orchestration/agent/io/piped_program.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "platform/base/text/strings.h"
@@ -8,19 +9,20 @@ namespace synod::agent {
 namespace {
 
 constexpr std::size_t error_text_size_max = 1000;
+constexpr std::size_t callers_errors_size = 8192;  // of their beginning, and of their end
 
 }  // namespace
 
 Result<std::unique_ptr<PipedProgram>> PipedProgram::start(ports::Lane& lane,
                                                           ports::Processes& processes,
                                                           ports::ProcessSpec spec,
-                                                          Direction direction) {
+                                                          Direction direction, Group group) {
   using Kind = ports::Descriptor::Kind;
   const int number = direction == Direction::reads_output ? 1 : 0;
   spec.descriptors = {{number, number == 1 ? Kind::pipe_out : Kind::pipe_in, ""},
                       {2, Kind::pipe_out, ""}};
-  spec.new_session = true;
-  std::unique_ptr<PipedProgram> program(new PipedProgram(lane, processes, direction));
+  spec.new_session = group == Group::own;
+  std::unique_ptr<PipedProgram> program(new PipedProgram(lane, processes, direction, group));
   SYNOD_TRY_ASSIGN(program->child_, processes.spawn(lane, spec));
   for (const auto& [pipe, descriptor] :
        {std::pair{&program->data_, number}, std::pair{&program->errors_, 2}}) {
@@ -29,26 +31,36 @@ Result<std::unique_ptr<PipedProgram>> PipedProgram::start(ports::Lane& lane,
     pipe->stream->attach(lane, *pipe);
   }
   program->watch_ = processes.watch(lane, program->child_->id(),
-                                    [self = program.get()](const ports::ExitStatus& status) {
-                                      self->exit_ = status;
-                                      self->settle();
-                                    });
+                                    std::bind_front(&PipedProgram::on_exit, program.get()));
   return program;
 }
 
 PipedProgram::~PipedProgram() {
   if (child_ != nullptr && !exit_) {
-    static_cast<void>(processes_.signal_group(child_->id(), ports::signal_kill));
+    static_cast<void>(group_ == Group::own
+                          ? processes_.signal_group(child_->id(), ports::signal_kill)
+                          : processes_.signal(child_->id(), signal_interrupt));
+  }
+}
+
+void PipedProgram::on_exit(const ports::ExitStatus& status) {
+  exit_ = status;
+  settle();
+  if (group_ == Group::callers) {  // what it has started may keep the pipe open
+    lane_.after(Duration::seconds(status.code == 0 ? 0 : 1),
+                scope_.wrap([this] { errors_.on_closed({}); }));
   }
 }
 
 void PipedProgram::Pipe::on_bytes(ByteView bytes) {
-  if (this == &owner->errors_) {
-    received += bytes.substr(0, error_text_size_max - received.size());
-    return;
-  }
   received += bytes;
-  if (received.size() >= piece_size_bytes) {
+  if (this == &owner->errors_) {
+    const std::size_t end = owner->group_ == Group::own ? 0 : callers_errors_size;
+    const std::size_t beginning = std::max(end, error_text_size_max);
+    if (received.size() > beginning + end) {
+      received.erase(beginning, received.size() - beginning - end);
+    }
+  } else if (received.size() >= piece_size_bytes) {
     stream->pause_reading();
     owner->settle();
   }

@@ -20,28 +20,36 @@ namespace synod::agent {
 class PipedProgram {
  public:
   enum class Direction : std::uint8_t { reads_output, writes_input };
+  // In the caller's process group, it has the caller's terminal and ends with that group.
+  // Destroying it then only interrupts the program, so that it can clean up.
+  enum class Group : std::uint8_t { own, callers };
   // An error holds the program's standard error.
   using Done = std::function<void(Result<Bytes>)>;
 
   static constexpr std::size_t piece_size_bytes = 2 << 20;
 
   static Result<std::unique_ptr<PipedProgram>> start(ports::Lane& lane, ports::Processes& processes,
-                                                     ports::ProcessSpec spec, Direction direction);
+                                                     ports::ProcessSpec spec, Direction direction,
+                                                     Group group = Group::own);
   ~PipedProgram();
   PipedProgram(const PipedProgram&) = delete;
   PipedProgram& operator=(const PipedProgram&) = delete;
 
   // As Ctrl-C does, so that it can clean up.
-  void interrupt() { static_cast<void>(processes_.signal_group(child_->id(), 2)); }
+  void interrupt() { static_cast<void>(processes_.signal_group(child_->id(), signal_interrupt)); }
   // Also what it has started and left running.
   void kill() { static_cast<void>(processes_.signal_group(child_->id(), ports::signal_kill)); }
   bool is_busy() const { return done_ != nullptr; }
+  bool has_exited() const { return exit_.has_value(); }
+  ByteView errors() const { return errors_.received; }
   // The next piece; an empty one once the program has succeeded. Precondition: !is_busy().
   void read(Done done);
   // An empty piece ends the input, and is answered once the program has ended.
   void write(Bytes piece, Done done);
 
  private:
+  static constexpr int signal_interrupt = 2;
+
   struct Pipe final : ports::StreamHandler {
     void on_bytes(ByteView bytes) override;
     void on_eof() override { stream->close(); }
@@ -54,14 +62,16 @@ class PipedProgram {
     bool is_open = true;
   };
 
-  PipedProgram(ports::Lane& lane, ports::Processes& processes, Direction direction)
-      : lane_(lane), processes_(processes), direction_(direction) {}
+  PipedProgram(ports::Lane& lane, ports::Processes& processes, Direction direction, Group group)
+      : lane_(lane), processes_(processes), direction_(direction), group_(group) {}
+  void on_exit(const ports::ExitStatus& status);
   void settle();
   std::optional<Result<Bytes>> outcome();
 
   ports::Lane& lane_;
   ports::Processes& processes_;
   const Direction direction_;
+  const Group group_;
   std::unique_ptr<ports::Child> child_;
   std::unique_ptr<ports::ProcessWatch> watch_;
   Pipe data_;
