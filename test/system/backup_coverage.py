@@ -61,6 +61,15 @@ def the_last_backup_is_restored(rig):
     demand(inside(rig, 'shop/db', 'cat /data/orders') == 'new', 'it has older data')
 
 
+def an_old_backup_from_the_future_is_older(rig, url):
+    rig[1].write('/root/restic.pw', rig.laptop.read('/root/restic.pw'))
+    rig[1].shell(f'cd; /usr/bin/restic -r {url} -p restic.pw backup --host synod --tag synod,app=/shop/db,instance=all '
+                 '--time "2099-01-01 00:00:00" restic.pw', timeout=60)
+    rig.synod('backups now', timeout=300)
+    years = [one['time'][:4] for one in rig.ask('backups list shop/db', timeout=90)['snapshots']]
+    demand(years.index('2099') == 1, years)
+
+
 def an_ensemble_comes_back(rig):
     refusal = rig.synod('backups restore shop/zk --yes', user='ann', code=1, timeout=300)
     demand('only an empty ensemble' in refusal, refusal)
@@ -105,6 +114,7 @@ def test(rig, check):
     check('the warning ends', eventually, lambda: demand(not causes(rig, 'BackupMissing'), 'it stays'))
     check('a file that changes is named', demand, 'of /shop/log, in log: ./log\n' in status, status)
     check('the last backup is restored', the_last_backup_is_restored, rig)
+    check('an old backup from the future is older', an_old_backup_from_the_future_is_older, rig, url)
     check('all is read back', rig.synod, 'backups verify')
     check('an ensemble comes back', an_ensemble_comes_back, rig)
     check('the cluster comes back', the_cluster_comes_back, rig, url)

@@ -104,7 +104,9 @@ class BackupRun {
     }
     SYNOD_TRY(run_synod(session_, std::move(arguments), {.limit = cluster_backup_time_max}));
     SavedContent content = save_content(session_, target_, repository_, snapshots);
-    SYNOD_TRY(repository_.save(cluster_tag, {cluster_member, super_member}, content.marks));
+    SYNOD_TRY(write_secret(repository_.path_of(places_member), places_of_unnumbered(snapshots)));
+    SYNOD_TRY(repository_.save(cluster_tag, {cluster_member, super_member, places_member},
+                               content.marks));
     return content;
   }
 

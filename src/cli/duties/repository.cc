@@ -157,6 +157,12 @@ Result<std::vector<Repository::Snapshot>> Repository::snapshots() {
     }
   }
   sort_newest_first(&all);
+  const auto run = std::ranges::find_if(
+      all, [](const Snapshot& one) { return std::ranges::contains(one.members, places_member); });
+  // Not worth a failure: no backup could be restored once that file is damaged.
+  if (run != all.end() && std::ranges::contains(all, 0, &Snapshot::number)) {
+    sort_newest_first(&all, read_all(read(*run, places_member)).value_or(""));
+  }
   return all;
 }
 

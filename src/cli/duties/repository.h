@@ -17,6 +17,7 @@ namespace synod::cli {
 inline constexpr char cluster_tag[] = "cluster";
 inline constexpr char cluster_member[] = "cluster.backup";
 inline constexpr char super_member[] = "super";
+inline constexpr char places_member[] = "unnumbered";  // see places_of_unnumbered()
 // The file `copy-ID` of a snapshot keeps the streams that are named `ID.*`.
 inline constexpr char copy_prefix[] = "copy-";
 inline constexpr char cycle_prefix[] = "cycle-";

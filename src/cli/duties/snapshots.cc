@@ -1,8 +1,11 @@
 #include "cli/duties/snapshots.h"
 
 #include <algorithm>
+#include <charconv>
 #include <map>
+#include <ranges>
 
+#include "platform/base/text/strings.h"
 #include "platform/base/text/utc.h"
 
 namespace synod::cli {
@@ -24,20 +27,37 @@ std::string BackupSnapshot::member_after(std::string_view prefix) const {
 }
 
 // One without a number follows the run of the last one that was made before it. That is by the
-// clocks, but it is all that tells of a node that is not upgraded yet, or of a rollback.
-void sort_newest_first(BackupSnapshots* snapshots) {
+// clocks, but until a run has seen it, it is all that tells of an old node or of a rollback.
+void sort_newest_first(BackupSnapshots* snapshots, std::string_view places) {
+  std::map<std::string_view, std::int64_t> seen;
+  for (const std::string_view line : text::fields(places, "\n")) {
+    std::from_chars(line.data() + line.find(' ') + 1, line.data() + line.size(),
+                    seen[line.substr(0, line.find(' '))]);
+  }
   std::ranges::stable_sort(*snapshots, {}, &BackupSnapshot::time);
   std::multimap<std::int64_t, BackupSnapshot> by_run;
   std::int64_t last = 0;
   for (BackupSnapshot& one : *snapshots) {
     last = std::max(last, one.number);
-    const std::int64_t run = one.number == 0 ? last : one.number;
+    const std::int64_t run = one.number != 0         ? one.number
+                             : seen.contains(one.id) ? seen.at(one.id)
+                                                     : last;
     by_run.emplace(run, std::move(one));
   }
   auto to = snapshots->rbegin();
   for (auto& [run, one] : by_run) {
     *to++ = std::move(one);
   }
+}
+
+std::string places_of_unnumbered(const BackupSnapshots& snapshots) {
+  std::string places;
+  std::int64_t run = 0;
+  for (const BackupSnapshot& one : std::views::reverse(snapshots)) {
+    run = std::max(run, one.number);
+    places += one.number == 0 ? one.id + " " + std::to_string(run) + "\n" : "";
+  }
+  return places;
 }
 
 Result<BackupSnapshots> snapshots_up_to(BackupSnapshots snapshots, const std::string& name) {

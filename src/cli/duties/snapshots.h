@@ -28,8 +28,10 @@ struct BackupSnapshot {
 };
 using BackupSnapshots = std::vector<BackupSnapshot>;
 
-// The other functions take them in this order.
-void sort_newest_first(BackupSnapshots* snapshots);
+// The other functions take them in this order. `places`: the last that a run has saved.
+void sort_newest_first(BackupSnapshots* snapshots, std::string_view places = "");
+// A line for each that has no number, with its id and the run that it follows.
+std::string places_of_unnumbered(const BackupSnapshots& snapshots);
 // Without those that are later than the backup of that name.
 Result<BackupSnapshots> snapshots_up_to(BackupSnapshots snapshots, const std::string& name);
 // The ids of those that are more than `keep_s` older than their instance's newest, except for its

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "platform/base/prng.h"
 #include "platform/base/text/utc.h"
@@ -51,6 +52,25 @@ TEST(Snapshots, ThoseOfEarlierReleasesKeepTheirPlaceAcrossAnUpgradeAndARollback)
   EXPECT_EQ(ids_in_order({snapshot_at("e", 5, 9), snapshot_at("a", 1, 0), snapshot_at("d", 4, 0),
                           snapshot_at("c", 3, 7), snapshot_at("b", 2, 0)}),
             "edcba");
+}
+
+TEST(Snapshots, OneWithoutANumberIsOlderThanTheRunsThatHaveSeenIt) {
+  BackupSnapshots all;
+  std::string places;
+  std::string made;
+  // By 0.8.0 with a clock that is ahead, after an upgrade, after a rollback, and after an upgrade.
+  for (const BackupSnapshot& one :
+       {snapshot_at("a", 9000, 0), snapshot_at("b", 2, 1), snapshot_at("c", 3, 2),
+        snapshot_at("d", 4, 0), snapshot_at("e", 8000, 0), snapshot_at("f", 1, 3),
+        snapshot_at("g", 7, 4)}) {
+    places = one.number == 0 ? places : places_of_unnumbered(all);
+    all.push_back(one);
+    sort_newest_first(&all, places);
+    made.insert(0, one.id);
+    EXPECT_EQ(std::ranges::fold_left(all | std::views::transform(&BackupSnapshot::id),
+                                     std::string(), std::plus()),
+              made);
+  }
 }
 
 TEST(Snapshots, ANameChoosesABackupAndThoseBeforeIt) {
