@@ -1,11 +1,9 @@
 #include "cli/duties/repository.h"
 
 #include <fmt/format.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <cstdlib>
 #include <set>
 
@@ -27,17 +25,6 @@ constexpr int staging_slots = 100;
 constexpr char number_prefix[] = "number-";
 // Their ids are arguments. The next pruning takes the rest.
 constexpr std::size_t forgotten_max = 10'000;
-
-// Its parent may be writable for everybody.
-Status make_private_directory(const std::string& path) {
-  ::mkdir(path.c_str(), S_IRWXU);
-  struct stat facts {};
-  const bool is_private = ::lstat(path.c_str(), &facts) == 0 && S_ISDIR(facts.st_mode) &&
-                          facts.st_uid == ::geteuid() && (facts.st_mode & 077U) == 0;
-  return is_private ? Status()
-                    : Error{ErrorCode::io, "cannot make the private directory " + path +
-                                               "; SYNOD_STAGING_DIR names another place"};
-}
 
 }  // namespace
 
@@ -78,17 +65,21 @@ Result<std::unique_ptr<Repository>> Repository::open(Session& session, const jso
   const std::string base = absolute_path(chosen.empty() ? parent : chosen);
   const std::string staging = fmt::format("{}/synod-staging-{}", base, ::geteuid());
   SYNOD_TRY(disk.make_directories(base));
-  SYNOD_TRY(make_private_directory(staging));
+  // Its parent may be writable for everybody.
+  if (!disk.make_own_directory(staging, ports::Disk::Passage::closed)) {
+    return Error{ErrorCode::io, "cannot make the private directory " + staging +
+                                    "; SYNOD_STAGING_DIR names another place"};
+  }
   for (int slot = 1; made->lock_ == nullptr; ++slot) {
     const std::string own = fmt::format("{}/{}", staging, slot);
-    SYNOD_TRY(make_private_directory(own));
+    SYNOD_TRY(disk.make_passing_directories(own));
     if (auto lock = disk.lock(own); lock || slot == staging_slots) {
       SYNOD_TRY_ASSIGN(made->lock_, std::move(lock));
     }
     made->directory_ = own + "/files";
   }
   static_cast<void>(disk.remove_tree(made->directory_).has_value());
-  SYNOD_TRY(make_private_directory(made->directory_));
+  SYNOD_TRY(disk.make_passing_directories(made->directory_));
   // restic drops the mark from a password file. 0.7.0 has created repositories with it.
   if (std::string& password = environment["RESTIC_PASSWORD"];
       password.starts_with(byte_order_mark) && !made->probe(false, false)) {
@@ -119,7 +110,8 @@ Result<std::unique_ptr<Program>> Repository::start(Words arguments, Program::Pip
 }
 
 Result<Bytes> Repository::restic(Words arguments, Duration limit) {
-  SYNOD_TRY_ASSIGN(const auto program, start(std::move(arguments), Program::Pipe::output, limit));
+  SYNOD_TRY_ASSIGN(const auto program,
+                   start(std::move(arguments), Program::Pipe::reads_output, limit));
   return read_all([&program] { return program->read(); });
 }
 
@@ -165,39 +157,37 @@ Result<std::vector<Repository::Snapshot>> Repository::snapshots() {
     }
   }
   sort_newest_first(&all);
+  const auto run = std::ranges::find_if(
+      all, [](const Snapshot& one) { return std::ranges::contains(one.members, places_member); });
+  // Not worth a failure: no backup could be restored once that file is damaged.
+  if (run != all.end() && std::ranges::contains(all, 0, &Snapshot::number)) {
+    sort_newest_first(&all, read_all(read(*run, places_member)).value_or(""));
+  }
   return all;
 }
 
-Status Repository::save(const std::string& tags, const Words& members) {
-  Status saved = save_at("", tags, members);
-  remove_files(members);
-  return saved;
-}
-
-Status Repository::save_at(const std::string& time, const std::string& tags, const Words& members) {
+Status Repository::save(const std::string& tags, const Words& files, Words marks,
+                        const std::string& time) {
   Words arguments = {"backup", "--force", "--host=synod", "--tag=synod," + tags};
   if (!time.empty()) {
     arguments.push_back("--time=" + time.substr(0, utc_time_size));
     std::ranges::replace(arguments.back(), 'T', ' ');
   }
-  arguments.append_range(members);
-  arguments.push_back(number_prefix + std::to_string(number));
-  SYNOD_TRY(write_secret(path_of(arguments.back()), arguments.back()));
+  marks.push_back(number_prefix + std::to_string(number));
+  for (const std::string& mark : marks) {
+    SYNOD_TRY(write_secret(path_of(mark), mark));
+  }
+  arguments.append_range(files);
+  arguments.append_range(marks);
   SYNOD_TRY(restic(std::move(arguments)));
   return {};
-}
-
-void Repository::remove_files(const Words& members) const {
-  for (const std::string& member : members) {
-    std::remove(path_of(member).c_str());
-  }
 }
 
 Status Repository::save_stream(const std::string& name, const PieceSource& source) {
   const std::string tags = fmt::format("--tag={},number={}", stream_tag, number);
   SYNOD_TRY_ASSIGN(const auto program, start({"backup", "--force", "--host=synod", tags, "--stdin",
                                               "--stdin-filename=" + name},
-                                             Program::Pipe::input));
+                                             Program::Pipe::writes_input));
   return program->write_all(source);
 }
 
@@ -206,7 +196,7 @@ PieceSource Repository::read(const Snapshot& snapshot, const std::string& name) 
   return [this, id, name, program = std::shared_ptr<Program>()]() mutable -> Result<Bytes> {
     if (program == nullptr) {
       SYNOD_TRY_ASSIGN(program,
-                       start({"dump", "--no-lock", id, "/" + name}, Program::Pipe::output));
+                       start({"dump", "--no-lock", id, "/" + name}, Program::Pipe::reads_output));
     }
     return program->read();
   };
