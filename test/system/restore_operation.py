@@ -6,10 +6,12 @@ from machines import faults, restic_server, sandbox
 from machines.checks import demand, eventually
 
 INSTANCES = 'shop/db.1', 'shop/db.2'
-APP = {'id': '/shop/db', 'instances': 2, 'taskKillGracePeriodSeconds': 120, 'labels': {'backup.znodes': '/shop/db'},
+APP = {'id': '/shop/db', 'instances': 2, 'taskKillGracePeriodSeconds': 120,
+       'labels': {'backup.znodes': '/shop/db', 'backup.keys': '/shop/db/'},
        'constraints': [['hostname', 'MAX_PER', '1']],
        'cmd': 'trap "while [ -e data/hold ]; do sleep 0.2; done; exit" TERM; sleep 7840 & wait',
        'container': {'type': 'MESOS', 'volumes': [{'containerPath': 'data', 'mode': 'RW', 'persistent': {'size': 10}}]}}
+FIRST = [['first'], ['/shop/db/first']]
 VOLUMES = '/var/lib/synod/agent/persistent/synod/shop_db.*.data'
 
 
@@ -20,7 +22,15 @@ def inside(rig, instance, script):
 def write(rig, word):
     for instance in INSTANCES:
         inside(rig, instance, f'echo {word} >data/rows')
-    rig.synod(f'zk set -c /shop/db {word}')
+    rig.synod(f'zk set -c /shop/db {word}; synod keys set /shop/db/{word} {word}')
+
+
+def state_of(rig):
+    return [rig.synod(f'{words} 2>/dev/null').split() for words in ('zk get /shop/db', 'keys ls /shop/db/')]
+
+
+def has_state(rig, wanted):
+    demand(state_of(rig) == wanted, f'its znode and keys are {state_of(rig)}, not {wanted}')
 
 
 def have(rig, *words):
@@ -29,7 +39,7 @@ def have(rig, *words):
 
 
 def undo(rig, printed):
-    rig.laptop.shell(re.search(r'to go back: (.*)', printed)[1], 'ann', timeout=200)
+    return rig.laptop.shell(re.search(r'to go back: (.*)', printed)[1], 'ann', timeout=200)
 
 
 def a_plan_changes_nothing(rig, first):
@@ -40,6 +50,7 @@ def a_plan_changes_nothing(rig, first):
 
 def it_outlives_its_node_and_is_undone(rig, first):
     """The node that reads the repository restarts while the instances stop."""
+    before = state_of(rig)
     inside(rig, 'shop/db.1', 'touch data/hold')
     rig.laptop.shell(f'(synod backups restore shop/db --backup {first} --yes && touch succeeded) >said 2>&1 &', 'ann')
     eventually(lambda: demand('suspended for the volume restore' in str(rig.ask('status')['health']['conditions']),
@@ -51,9 +62,52 @@ def it_outlives_its_node_and_is_undone(rig, first):
     eventually(lambda: rig.laptop.shell('cat said; test -e succeeded', 'ann'), 200)
     have(rig, 'first', 'first')
     demand(state != 'Healthy', 'the cluster was Healthy meanwhile')
-    demand(rig.synod('zk get /shop/db 2>/dev/null').strip() == 'first', 'its znode is not restored')
-    undo(rig, rig.laptop.shell('cat said', 'ann'))
+    has_state(rig, FIRST)
+    printed = undo(rig, rig.laptop.shell('cat said', 'ann'))
     have(rig, 'third', 'third')
+    has_state(rig, before)
+    printed = undo(rig, printed)
+    has_state(rig, FIRST)
+    undo(rig, printed)
+    has_state(rig, before)
+
+
+def is_cut_between_znodes_and_keys(rig, first):
+    """Other keys fill the quota."""
+    rig.laptop.shell('for i in 1 2; do seq 100000 | synod keys set /shop/other/$i -; done; synod quota /shop keys=1MB')
+    out = rig.laptop.attempt(f'synod backups restore shop/db --backup {first} --yes', 'ann', 200)
+    rig.synod('quota /shop keys=none')
+    demand(out.returncode == 1 and state_of(rig) == [['first'], []], f'{out} has left {state_of(rig)}')
+    return out.stderr
+
+
+def an_interruption_loses_no_znodes_and_keys(rig, first):
+    """It is undone at once, and then repeated and undone. A backup in between deletes nothing that is needed."""
+    rig.laptop.shell('seq 100000 | synod zk set -c /shop/db/large -')
+    before = state_of(rig)
+    said = is_cut_between_znodes_and_keys(rig, first)
+    rig.synod(f'volume restore --yes --undo {re.search(r"undo the restore (.{8})", said)[1]}', user='ann', timeout=200)
+    have(rig, 'third', 'third')
+    has_state(rig, before)
+    is_cut_between_znodes_and_keys(rig, first)
+    printed = rig.synod(f'backups restore shop/db --backup {first} --yes', user='ann', timeout=200)
+    has_state(rig, FIRST)
+    rig.synod('backups now', timeout=300)
+    undo(rig, printed)
+    have(rig, 'third', 'third')
+    has_state(rig, before)
+    demand(rig.synod('zk get /shop/db/large 2>/dev/null').split() == [str(i + 1) for i in range(100000)], 'it differs')
+
+
+def they_expire_with_the_volumes(rig):
+    def set_aside():
+        return set(rig.synod('zk ls /shop/.set-aside 2>/dev/null').split())
+    write(rig, 'second')
+    rig.synod('backups now', timeout=300)
+    before = set_aside()
+    rig.synod('backups restore shop/db --keep-replaced 1s --yes', user='ann', timeout=200)
+    demand(len(set_aside() - before) == 1, 'nothing is set aside')
+    eventually(lambda: (rig.synod('backups now', timeout=300), demand(set_aside() == before, 'they stay')), 60)
 
 
 def only_the_lost_replica_goes_back(rig):
@@ -98,6 +152,8 @@ def test(rig, check):
     write(rig, 'third')
     check('a plan changes nothing', a_plan_changes_nothing, rig, first)
     check('it outlives the node that reads it, and is undone', it_outlives_its_node_and_is_undone, rig, first)
+    check('an interruption loses no znodes and keys', an_interruption_loses_no_znodes_and_keys, rig, first)
+    check('they expire with the volumes', they_expire_with_the_volumes, rig)
     check('only the lost replica goes back', only_the_lost_replica_goes_back, rig)
     check('a restored cluster goes on to its volumes', a_restored_cluster_goes_on_to_its_volumes, rig, repository)
 

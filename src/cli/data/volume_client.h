@@ -32,6 +32,7 @@ class VolumeOperation {
 
   // May be repeated. already_exists: another operation is in the way, and will end.
   Status begin(const json::Value& request);
+  const Target& target() const { return target_; }
   const json::Value& state() const { return state_; }
   // Until it is at that step, or is done. Its failure is the error.
   Status await(const std::string& step);

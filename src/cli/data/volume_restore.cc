@@ -4,10 +4,12 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <ranges>
 
 #include "cli/client/json_summary.h"
 #include "cli/data/tar_stream.h"
 #include "cli/data/volume_copy.h"
+#include "cli/zk/saved_state.h"
 #include "orchestration/services/spec/failover/restore_step.h"
 #include "platform/base/text/utc.h"
 #include "platform/ports/entropy.h"
@@ -53,6 +55,71 @@ Result<std::vector<std::string>> markers_for(Session& session, const Target& tar
   return markers;
 }
 
+// Its own id, and those of the interrupted operations whose work it finishes.
+json::Value::Array ids_of_attempts(const json::Value& operation) {
+  return json::Value(operation["restore"]["repairs"]).push(operation["id"]).items();
+}
+
+// What its attempts have set aside. They have written nothing else.
+Result<json::Value> former_state(const SavedState& place, const json::Value& operation) {
+  json::Value::Array parts;
+  for (const json::Value& id : ids_of_attempts(operation)) {
+    SYNOD_TRY_ASSIGN(const json::Value some, place.read_set_aside(std::string(id.as_string())));
+    parts.append_range(some.items());
+  }
+  return json::Value(std::move(parts));
+}
+
+// Without the parts that an earlier attempt has set aside, and may have overwritten since.
+Status set_state_aside(const SavedState& place, const json::Value& operation,
+                       json::Value::Array parts) {
+  SYNOD_TRY_ASSIGN(const json::Value kept, former_state(place, operation));
+  std::erase_if(parts, [&kept](const json::Value& part) {
+    return std::ranges::any_of(kept.items(), [&part](const json::Value& one) {
+      return one["kind"] == part["kind"] && one["path"] == part["path"];
+    });
+  });
+  SYNOD_TRY_ASSIGN(const json::Value former, place.read(std::move(parts)));
+  return former.is_null() ? Status()
+                          : place.set_aside(std::string(operation["id"].as_string()), former);
+}
+
+// One that was interrupted before its swap has changed only znodes and keys.
+bool can_be_undone(const json::Value& operation, const json::Value& listed) {
+  const json::Value& restore = operation["restore"];
+  if (restore["has_replaced"].as_bool()) {
+    return restore["expires_at_ms"].as_int() != 0;
+  }
+  return operation["half_done"].as_bool() && !restore["state_in"].items().empty() &&
+         std::ranges::none_of(listed["operations"].items(), [&](const json::Value& later) {
+           const bool stands_for_it =
+               later["failure"].is_null()
+                   ? later["step"].as_string() == "done"
+                   : later["half_done"].as_bool() && later["restore"]["id"] == restore["id"];
+           return stands_for_it &&
+                  std::ranges::contains(later["restore"]["repairs"].items(), operation["id"]);
+         });
+}
+
+Result<RestoreWork> work_to_undo(Session& session, const Target& target,
+                                 const json::Value& operation) {
+  RestoreWork work{
+      {json::Value::object(
+          {{"kind", "restore"}, {"restore", json::Value::object({{"undo", operation["id"]}})}})},
+      {}};
+  for (const json::Value& name : operation["restore"]["state_in"].items()) {
+    const std::string place(name.as_string());
+    SYNOD_TRY_ASSIGN(json::Value state, former_state({session, target, place}, operation));
+    if (!state.items().empty()) {
+      work.states[place] = std::move(state);
+    } else if (operation["restore"]["has_replaced"].as_bool()) {
+      return Error{ErrorCode::not_found,
+                   "the former znodes and keys in " + place + " have been removed"};
+    }
+  }
+  return work;
+}
+
 }  // namespace
 
 void add_restore_flags(Flags& flags, RestoreOptions* options) {
@@ -81,12 +148,30 @@ void print_restore_step(const std::string& line) {
   std::fflush(stdout);
 }
 
+Status Restores::replace_states(VolumeOperation& operation, const RestoreWork& work,
+                                bool only_checks) {
+  for (const auto& [name, state] : work.states) {
+    const SavedState place{session_, operation.target(), name, [&] { operation.keep_alive(); }};
+    const Status kept = options_.keep == Duration() ? Status()
+                        : only_checks ? place.read(state).transform([](const json::Value&) {})
+                                      : set_state_aside(place, operation.state(), state.items());
+    if (!kept) {
+      return with_context("the znodes and keys cannot be set aside, which --keep-replaced 0s omits",
+                          kept.error());
+    }
+    SYNOD_TRY(only_checks ? Status() : place.write(state));
+  }
+  return {};
+}
+
 // It continues at the step that an earlier attempt has reached.
 Status Restores::attempt(VolumeOperation& operation, const json::Value& request,
                          const RestoreWork& work) {
   SYNOD_TRY(operation.begin(request));
   const json::Value begun = operation.state();
   SYNOD_TRY(work.check ? work.check(begun) : Status());
+  const bool writes_state = begun["restore"]["awaits_state"].as_bool();
+  SYNOD_TRY(writes_state ? replace_states(operation, work, true) : Status());
   if (!options_.yes) {
     return {};
   }
@@ -99,9 +184,13 @@ Status Restores::attempt(VolumeOperation& operation, const json::Value& request,
     }
     SYNOD_TRY(upload_part(operation, volume->second()));
   }
-  SYNOD_TRY(operation.await(work.write_state ? "copying" : "done"));
+  SYNOD_TRY(operation.await(writes_state ? "copying" : "done"));
   if (operation.state()["step"].as_string() == "copying") {
-    SYNOD_TRY(work.write_state());
+    if (const Status written = replace_states(operation, work, false); !written) {
+      return with_context(
+          "the apps stay suspended until you repeat or undo the restore " + options_.id,
+          written.error());
+    }
     SYNOD_TRY(operation.exchange());
   }
   return operation.await("done");
@@ -109,6 +198,7 @@ Status Restores::attempt(VolumeOperation& operation, const json::Value& request,
 
 Status Restores::run(VolumeOperation& operation, const RestoreWork& work) {
   json::Value request = work.requests.front();
+  const auto places = std::views::keys(work.states);
   request.set("restore",
               json::Value(request["restore"])
                   .set("id", options_.id)
@@ -117,7 +207,7 @@ Status Restores::run(VolumeOperation& operation, const RestoreWork& work) {
                                                : "")
                   .set("plan", !options_.yes)
                   .set("keep_s", options_.keep.millis() / 1000)
-                  .set("has_state", work.write_state != nullptr)
+                  .set("state_in", json::Value::Array(places.begin(), places.end()))
                   .set("more", json::Value::Array(work.requests.begin() + 1, work.requests.end())));
   std::set<std::string> uploads;
   Instant since = session_.lane().now();
@@ -206,18 +296,16 @@ Status undo_restore(Session& session, const Target& target, const RestoreOptions
                                                    " is undone, has expired, or is not known"};
   std::vector<VolumeOperation> done;
   for (const json::Value& one : listed["operations"].items()) {
-    const json::Value& restore = one["restore"];
-    if (restore["id"].as_string() != options.undo || !restore["has_replaced"].as_bool() ||
-        restore["expires_at_ms"].as_int() == 0) {
+    if (one["restore"]["id"].as_string() != options.undo || !can_be_undone(one, listed)) {
       continue;
     }
-    if (restore["has_state"].as_bool()) {
-      print_restore_step("warning: the restored znodes and keys stay as they are");
+    SYNOD_TRY_ASSIGN(const RestoreWork work, work_to_undo(session, target, one));
+    for (const auto& [place, state] : work.states) {
+      print_restore_step(fmt::format("{} the former znodes and keys in {}",
+                                     options.yes ? "bringing back" : "restore ", place));
     }
-    const json::Value request = json::Value::object(
-        {{"kind", "restore"}, {"restore", json::Value::object({{"undo", one["id"]}})}});
     const bool is_first = done.empty();
-    const Status undone = restores.run(done.emplace_back(session, target, limit), {{request}, {}});
+    const Status undone = restores.run(done.emplace_back(session, target, limit), work);
     outcome = is_first || outcome ? undone : outcome;
   }
   // Only now, because one app may wait for another.
@@ -226,6 +314,19 @@ Status undo_restore(Session& session, const Target& target, const RestoreOptions
   }
   const Status concluded = restores.conclude();
   return outcome ? concluded : outcome;
+}
+
+Result<std::set<std::string>> restores_to_keep(Session& session, const Target& target) {
+  SYNOD_TRY_ASSIGN(const json::Value listed, list_volume_operations(session, target));
+  std::set<std::string> ids;
+  for (const json::Value& one : listed["operations"].items()) {
+    if (one["step"].as_string() != "done" || can_be_undone(one, listed)) {
+      for (const json::Value& id : ids_of_attempts(one)) {
+        ids.emplace(id.as_string());
+      }
+    }
+  }
+  return ids;
 }
 
 std::map<std::string, bool> dumps_in(const json::Value& manifest, const std::string& app) {

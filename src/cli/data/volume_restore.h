@@ -6,6 +6,7 @@
 #pragma once
 
 #include <functional>
+#include <set>
 #include <string>
 
 #include "cli/data/volume_client.h"
@@ -34,7 +35,7 @@ struct RestoreWork {
   json::Value::Array requests;                                          // one for each node
   std::map<std::string, std::function<PieceSource()>> volumes;          // by the manifests' `file`
   std::function<Status(const json::Value& operation)> check = nullptr;  // before any upload
-  std::function<Status()> write_state = nullptr;  // znodes and keys, while the apps are suspended
+  std::map<std::string, json::Value> states = {};  // znodes and keys, by namespace
 };
 
 // Borrows its arguments.
@@ -54,6 +55,7 @@ class Restores {
 
  private:
   Status attempt(VolumeOperation& operation, const json::Value& request, const RestoreWork& work);
+  Status replace_states(VolumeOperation& operation, const RestoreWork& work, bool only_checks);
 
   Session& session_;
   const RestoreOptions& options_;
@@ -67,6 +69,8 @@ Status restore_file(Session& session, const Target& target, const RestoreOptions
                     Duration limit, json::Value request, const std::string& file);
 Status undo_restore(Session& session, const Target& target, const RestoreOptions& options,
                     Duration limit);
+// The ids of the operations whose former znodes and keys may still be needed.
+Result<std::set<std::string>> restores_to_keep(Session& session, const Target& target);
 
 // The apps whose dumps a scheduled backup of `app` holds, each with whether it had a restore
 // command.

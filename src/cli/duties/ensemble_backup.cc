@@ -6,7 +6,7 @@
 
 #include "cli/data/tar_stream.h"
 #include "cli/duties/backup_quota.h"
-#include "cli/duties/znode_tree.h"
+#include "cli/zk/znode_tree.h"
 #include "platform/base/text/strings.h"
 #include "platform/ports/entropy.h"
 #include "server/calls/services_client.h"

@@ -223,7 +223,9 @@ Status restore_group(const RestoreSetting& setting, const volume_ops::RestoredGr
   for (const json::Value& request : std::exchange(work.requests, {})) {
     work.requests = {request};
     const Status one = run(work);
-    work.write_state = one ? nullptr : work.write_state;
+    if (one) {
+      work.states.clear();
+    }
     done = done ? one : done;
   }
   return done;

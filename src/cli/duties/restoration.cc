@@ -6,7 +6,6 @@
 #include <cstdlib>
 
 #include "cli/data/tar_stream.h"
-#include "cli/duties/app_state.h"
 #include "cli/duties/saved_copy.h"
 #include "orchestration/services/spec/failover/restore_step.h"
 #include "platform/access/rights.h"
@@ -53,16 +52,12 @@ class Restoration {
     }
     work_.check = std::bind_front(check_displaced, setting_.choice);
     for (const auto& [name, state] : states_) {
-      setting_.say(setting_.choice.options.yes
-                       ? "restoring the znodes and keys of " + name
-                       : "replace  the znodes and keys of " + name + ", which are not set aside");
-      work_.write_state = [&setting = setting_, states = states_]() -> Status {
-        for (const auto& [app, its] : states) {
-          SYNOD_TRY(write_app_state(setting.session, setting.target, "/" + app, its,
-                                    setting.repository.meanwhile));
-        }
-        return {};
-      };
+      setting_.say((setting_.choice.options.yes ? "restoring the znodes and keys of "
+                                                : "replace  the znodes and keys of ") +
+                   name);
+      for (const json::Value& part : state.items()) {
+        work_.states[access::top_of("/" + name)].push(part);
+      }
     }
     return work_;
   }

@@ -53,8 +53,8 @@ bool is_volume_name(const std::string& name) {
 // Its plan takes the place of the consent that other operations ask for.
 Status read_restore(const json::Value& body, Request* request) {
   const json::Value& given = body["restore"];
-  const std::set<std::string> fields = {"id",        "scope", "plan", "keep_s",
-                                        "has_state", "undo",  "more"};
+  const std::set<std::string> fields = {"id",       "scope", "plan", "keep_s",
+                                        "state_in", "undo",  "more"};
   for (const auto& [name, value] : given.members()) {
     if (!fields.contains(name)) {
       return Error{ErrorCode::invalid_argument, "unknown field \"restore." + name + "\""};
@@ -80,9 +80,12 @@ Status read_restore(const json::Value& body, Request* request) {
   }
   request->restore = {.id = id,
                       .subject = subject,
-                      .has_state = given["has_state"].as_bool() && undone.empty(),
+                      .awaits_state = !given["state_in"].items().empty(),
                       .undoes = undone,
                       .keep_ms = keep_s * 1000};
+  for (const json::Value& place : given["state_in"].items()) {
+    request->restore.state_in.emplace(place.as_string());
+  }
   return {};
 }
 
@@ -500,8 +503,7 @@ void VolumeApi::choose_agents(const std::shared_ptr<Planning>& planning,
 Result<Operation> VolumeApi::plan_members(const Planning& planning, const Situation& first) const {
   const Restore& restore = planning.request().restore;
   if (!restore.undoes.empty()) {
-    return plan_undo(first, controller_.records().operations.at(restore.undoes),
-                     controller_.wall().millis);
+    return plan_undo(first, controller_.records(), controller_.wall().millis);
   }
   std::vector<Operation> plans;
   for (const Member& member : planning.members) {

@@ -158,8 +158,8 @@ void Controller::exchange(const std::string& id, std::uint64_t number, Bytes pie
                           const Transfers::Piece& done) {
   Operation& operation = records_.operations.at(id);
   const auto found = runs_.find(id);
-  if (operation.restore.has_state && operation.step == Step::copying) {
-    return runner_.store(id, change(advanced(operation)), [done] { done(Bytes()); });
+  if (operation.restore.awaits_state && operation.step == Step::copying) {
+    return runner_.store(id, change(after_state(operation)), [done] { done(Bytes()); });
   }
   if (found == runs_.end() || !needs_client(operation) || operation.step == Step::stopping ||
       found->second->is_exchanging || found->second->pieces != number) {

@@ -105,7 +105,8 @@ json::Value encode_restore(const Restore& restore) {
   return json::Value::object(
       {{"id", restore.id},
        {"subject", restore.subject},
-       {"has_state", restore.has_state},
+       {"state_in", json::Value::Array(restore.state_in.begin(), restore.state_in.end())},
+       {"awaits_state", restore.awaits_state},
        {"lost_agents", json::Value::Array(restore.lost_agents.begin(), restore.lost_agents.end())},
        {"undoes", restore.undoes},
        {"repairs", json::Value::Array(restore.repairs.begin(), restore.repairs.end())},
@@ -117,13 +118,14 @@ json::Value encode_restore(const Restore& restore) {
 Restore decode_restore(const json::Value& json) {
   Restore restore{.id = std::string(json["id"].as_string()),
                   .subject = std::string(json["subject"].as_string()),
-                  .has_state = json["has_state"].as_bool(),
+                  .awaits_state = json["awaits_state"].as_bool(),
                   .undoes = std::string(json["undoes"].as_string()),
                   .keep_ms = json["keep_ms"].as_int(),
                   .has_replaced = json["has_replaced"].as_bool(),
                   .expires_ms = json["expires_at_ms"].as_int()};
-  for (const auto& [field, ids] :
-       {std::pair("lost_agents", &restore.lost_agents), {"repairs", &restore.repairs}}) {
+  for (const auto& [field, ids] : {std::pair("lost_agents", &restore.lost_agents),
+                                   {"repairs", &restore.repairs},
+                                   {"state_in", &restore.state_in}}) {
     for (const json::Value& id : json[field].items()) {
       ids->emplace(id.as_string());
     }

@@ -91,11 +91,22 @@ Result<Operation> join_plans(const core::Core& core, const std::vector<Operation
 }
 
 bool replaces_all_of(const Operation& operation, const Operation& earlier) {
-  return std::ranges::all_of(earlier.parts, [&operation](const Part& part) {
-    return std::ranges::any_of(operation.parts, [&part](const Part& one) {
-      return one.kind == part.kind && one.name == part.name && one.mounted_by == part.mounted_by;
-    });
-  });
+  return !earlier.parts.empty() &&
+         std::ranges::all_of(earlier.parts, [&operation](const Part& part) {
+           return std::ranges::any_of(operation.parts, [&part](const Part& one) {
+             return one.kind == part.kind && one.name == part.name &&
+                    one.mounted_by == part.mounted_by;
+           });
+         });
+}
+
+// Nobody has started its apps since, so their data is as it has left it.
+bool is_unrepaired(const Situation& situation, const Operation& earlier) {
+  return earlier.kind == Kind::restore && earlier.is_half_done &&
+         situation.may(access::Right::change, earlier.place) &&
+         std::ranges::any_of(situation.core.apps(), [&earlier](const auto& app) {
+           return app.second.suspensions.contains(earlier.id);
+         });
 }
 
 // Empty unless exactly one of the agent's volumes fits.
@@ -274,9 +285,9 @@ Result<Operation> joined_restore(const Situation& situation, std::vector<Operati
                      agent_name_of(situation.facts, part.to_agent) + " is no longer available"};
       }
     }
-    if (earlier.is_half_done && earlier.kind == Kind::restore &&
-        situation.may(access::Right::change, earlier.place) &&
-        replaces_all_of(operation, earlier)) {
+    const bool repeats = earlier.is_half_done && earlier.restore.id == restore.id &&
+                         earlier.place == operation.place;
+    if ((repeats || is_unrepaired(situation, earlier)) && replaces_all_of(operation, earlier)) {
       restore.repairs.insert(id);
     }
   }
@@ -284,10 +295,14 @@ Result<Operation> joined_restore(const Situation& situation, std::vector<Operati
   return operation;
 }
 
-Result<Operation> plan_undo(const Situation& situation, const Operation& restore,
+Result<Operation> plan_undo(const Situation& situation, const Records& records,
                             std::int64_t wall_ms) {
-  if (!restore.restore.has_replaced || restore.parts.empty() ||
-      restore.restore.expires_ms <= wall_ms) {
+  const Operation& restore = records.operations.at(situation.request.restore.undoes);
+  const bool has_replaced = restore.restore.has_replaced;
+  // Otherwise it was interrupted while it wrote znodes and keys.
+  if (restore.parts.empty() ||
+      (has_replaced ? restore.restore.expires_ms <= wall_ms
+                    : restore.restore.keep_ms == 0 || !is_unrepaired(situation, restore))) {
     return Error{ErrorCode::not_found, "that restore has nothing set aside any more"};
   }
   Operation undo;
@@ -297,15 +312,20 @@ Result<Operation> plan_undo(const Situation& situation, const Operation& restore
   undo.force = true;  // the restore has stopped the same instances
   undo.is_restricted = situation.is_restricted();
   undo.restore = situation.request.restore;
-  if (restore.is_half_done) {
-    undo.restore.repairs = {restore.id};
+  for (const auto& [id, earlier] : records.operations) {
+    if ((id == restore.id || restore.restore.repairs.contains(id) ||
+         earlier.restore.undoes == restore.id) &&
+        is_unrepaired(situation, earlier)) {
+      undo.restore.repairs.insert(id);
+    }
   }
   for (Site site : restore.after) {
     site.app = site.app.empty() ? restore.app : site.app;
     undo.after.push_back(std::move(site));
   }
   for (const Part& part : restore.parts) {
-    SYNOD_TRY(add_undone_part(situation, restore, part, &undo));
+    SYNOD_TRY(has_replaced ? add_undone_part(situation, restore, part, &undo) : Status());
+    SYNOD_TRY(undo.restore.awaits_state ? suspend_users_of(situation, part, &undo) : Status());
   }
   if (undo.parts.empty() && !restore.is_half_done) {
     return Error{ErrorCode::busy, undo.notes.back().substr(undo.notes.back().find(' ') + 1)};

@@ -11,8 +11,9 @@ namespace synod::services::volume_ops {
 // `situation`: that of the first of `plans`.
 Result<Operation> joined_restore(const Situation& situation, std::vector<Operation> plans,
                                  const Records& records);
-// Precondition: the facts have the volumes of the restore's agents, and the target has its place.
-Result<Operation> plan_undo(const Situation& situation, const Operation& restore,
+// Precondition: the records have the restore, the facts have the volumes of its agents, and the
+// target has its place.
+Result<Operation> plan_undo(const Situation& situation, const Records& records,
                             std::int64_t wall_ms);
 // One line for each effect. `manifests`: of its requests.
 std::vector<std::string> describe_restore(const Situation& situation, const Operation& operation,

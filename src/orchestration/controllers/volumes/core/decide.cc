@@ -14,8 +14,8 @@ constexpr Duration swap_retry_time_max = Duration::seconds(600);
 
 Step next_step(const Operation& operation) {
   const Kind kind = operation.kind;
-  const bool copies = kind == Kind::backup || kind == Kind::move || operation.restore.has_state ||
-                      !operation.restore.undoes.empty();
+  const bool copies = kind == Kind::backup || kind == Kind::move ||
+                      operation.restore.awaits_state || !operation.restore.undoes.empty();
   switch (operation.step) {
     case Step::uploading: return Step::stopping;
     case Step::stopping:
@@ -424,7 +424,7 @@ bool holds_volumes(const Operation& operation, const View& view) {
 
 bool needs_client(const Operation& operation) {
   return operation.step == Step::uploading ||
-         ((operation.kind == Kind::backup || operation.restore.has_state) &&
+         ((operation.kind == Kind::backup || operation.restore.awaits_state) &&
           operation.step <= Step::copying);
 }
 
@@ -436,6 +436,11 @@ Operation advanced(Operation operation) {
   return operation;
 }
 
+Operation after_state(Operation operation) {
+  operation.restore.awaits_state = false;
+  return std::ranges::all_of(operation.parts, awaits_commit) ? advanced(operation) : operation;
+}
+
 Operation failed(Operation operation, const Error& error, std::int64_t wall_ms) {
   const std::string start = "`synod start " + (operation.app.empty() ? "APP" : operation.app) + "`";
   // A move leaves its source in use until all parts are committed, and an old copy that was not
@@ -444,15 +449,16 @@ Operation failed(Operation operation, const Error& error, std::int64_t wall_ms) 
       operation.kind == Kind::move && std::ranges::any_of(operation.parts, awaits_commit);
   operation.is_half_done = (operation.step == Step::committing && !is_intact) ||
                            (operation.step == Step::cleaning && operation.kind == Kind::remove) ||
-                           (operation.step == Step::copying && operation.restore.has_state);
+                           (operation.step == Step::copying && !operation.restore.state_in.empty());
   const bool stays_stopped = operation.stops || !operation.others.empty();
   if (operation.step == Step::resuming) {
     operation.failure = with_context("the app stays stopped until " + start, error);
   } else if (operation.is_half_done) {
     const std::string effect = stays_stopped ? ", so the app stays stopped until " + start : "";
-    const std::string undo = operation.restore.has_replaced
-                                 ? ", or: synod volume restore --yes --undo " + operation.restore.id
-                                 : "";
+    const bool can_undo = operation.restore.has_replaced ||
+                          (operation.restore.keep_ms != 0 && operation.restore.undoes.empty());
+    const std::string undo =
+        can_undo ? ", or: synod volume restore --yes --undo " + operation.restore.id : "";
     operation.failure = with_context(
         "only part of the work was done" + effect + ". Repeat the command" + undo, error);
   } else {

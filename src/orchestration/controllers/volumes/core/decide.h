@@ -83,6 +83,8 @@ bool holds_volumes(const Operation& operation, const View& view);
 // For the steps that its client drives.
 bool needs_client(const Operation& operation);
 Operation advanced(Operation operation);
+// Its client has written the znodes and keys. An undo may still have volumes to copy.
+Operation after_state(Operation operation);
 Operation failed(Operation operation, const Error& error, std::int64_t wall_ms);
 // Of an ended restore: the ids of the part's copies that may lie on its agent.
 std::set<std::string> copies_left(const Operation& operation, const Part& part);

@@ -114,16 +114,30 @@ TEST_F(VolumeSteps, a_restore_that_cannot_commit_stays_suspended) {
 
 TEST_F(VolumeSteps, a_restore_swaps_once_its_znodes_are_written_and_keeps_the_old_data) {
   operation_.kind = Kind::restore;
-  operation_.restore = {.id = "r", .has_state = true, .repairs = {"earlier"}, .keep_ms = 70};
+  operation_.restore = {.id = "r",
+                        .state_in = {"/shop"},
+                        .awaits_state = true,
+                        .repairs = {"earlier"},
+                        .keep_ms = 70};
   operation_.parts = {{.instance = 2, .to_agent = "a2", .upload = "id", .copy = "c"}};
   view_.wall_ms = 100;
   EXPECT_EQ(run(), (std::vector{Do::check_agents, Do::suspend}));
   EXPECT_TRUE(needs_client(operation_) && !operation_.restore.has_replaced);
   EXPECT_TRUE(failed(operation_, {}, 100).is_half_done);
-  operation_ = advanced(operation_);
+  operation_ = after_state(operation_);
   EXPECT_EQ(run(), (std::vector{Do::swap, Do::place, Do::release, Do::resume}));
   EXPECT_EQ(operation_.restore.expires_ms, 170);
   EXPECT_EQ(copies_left(operation_, operation_.parts.front()), std::set<std::string>{"r"});
+}
+
+TEST_F(VolumeSteps, an_undo_writes_its_znodes_and_then_copies_from_the_former_node) {
+  operation_.kind = Kind::restore;
+  operation_.restore = {.id = "u", .state_in = {"/shop"}, .awaits_state = true, .undoes = "r"};
+  EXPECT_EQ(run(), (std::vector{Do::check_agents, Do::suspend}));
+  operation_ = after_state(operation_);
+  EXPECT_FALSE(needs_client(operation_));
+  EXPECT_TRUE(failed(operation_, {}, 0).is_half_done);
+  EXPECT_EQ(run(), (std::vector{Do::copy, Do::swap, Do::place, Do::resume}));
 }
 
 TEST_F(VolumeSteps, a_restore_that_fails_early_drops_only_its_upload) {

@@ -81,7 +81,8 @@ struct Site {
 struct Restore {
   std::string id = {};       // of the command, and of the copies that it sets aside
   std::string subject = {};  // tells the command's operations apart, and is equal in a repetition
-  bool has_state = false;    // znodes or keys
+  std::set<std::string> state_in = {};  // the namespaces in which it replaces znodes or keys
+  bool awaits_state = false;            // its client has yet to set those aside, and to write them
   std::set<std::string> lost_agents = {};  // it fails if one returns before the apps have stopped
   std::string undoes = {};                 // an operation
   std::set<std::string> repairs = {};      // half-done operations, whose suspensions it ends

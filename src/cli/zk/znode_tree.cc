@@ -1,4 +1,4 @@
-#include "cli/duties/znode_tree.h"
+#include "cli/zk/znode_tree.h"
 
 #include <algorithm>
 
@@ -76,7 +76,6 @@ Result<json::Value> ZnodeTree::read_next() {
   return json::Value();
 }
 
-// Null if it is ephemeral.
 Result<json::Value> ZnodeTree::read_one(const std::string& path) {
   using AclAndStat = std::pair<zkwire::AclList, zkwire::Stat>;
   zkclient::Client& client = connection_->client();

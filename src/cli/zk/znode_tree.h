@@ -31,6 +31,8 @@ class ZnodeTree {
   Result<std::vector<std::string>> tops();
   // Parents first; null at the end.
   Result<json::Value> read_next();
+  // Null if it is ephemeral.
+  Result<json::Value> read_one(const std::string& path);
   // Creates it. "/" exists, and gets only its data and its ACL.
   Status write(const json::Value& node);
   Status create_parent();
@@ -42,7 +44,6 @@ class ZnodeTree {
  private:
   template <typename T>
   Result<T> call(const std::string& path, const std::function<void(zkclient::Done<T>)>& request);
-  Result<json::Value> read_one(const std::string& path);
   Status advance_sequence(const std::string& path, std::int64_t count);
 
   Session& session_;
