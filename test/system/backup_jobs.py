@@ -53,7 +53,12 @@ def a_part_needs_consent(rig):
     for name in 'shop/db', 'shop/sum@job':
         is_refused(rig, name, 'synod job pause shop.sum', 'ann')
     demand(len(set(runs_in(rig[2], 'data', 'sums'))) == 1, 'a refusal has changed data')
+    rig.synod('volume backup shop/db db.tar', user='ann')
+    out = rig.laptop.attempt('synod volume restore shop/db db.tar --yes', 'ann')
+    demand(out.returncode == 1 and 'synod job pause shop.sum' in out.stderr, out)
     rig.synod('job pause shop.sum')
+    printed = rig.synod('volume restore shop/db db.tar --yes', user='ann')
+    demand('two moments' in printed, printed)
     printed = rig.synod('backups restore shop/db --yes', user='ann', timeout=300)
     demand('two moments' in printed, printed)
 

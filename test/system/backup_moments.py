@@ -68,7 +68,12 @@ def older_backups_need_consent(rig):
     inside(rig, 'wiki/late', 'touch /v/pages/later')
     is_refused(rig, 'wiki/early', 'synod stop wiki/late')
     inside(rig, 'wiki/late', 'ls /v/pages/later')
+    rig.synod('volume backup wiki/early early.tar')
+    out = rig.laptop.attempt('synod volume restore wiki/early early.tar --yes')
+    demand(out.returncode == 1 and 'group is wiki/early, wiki/late. Or first: synod stop wiki/late' in out.stderr, out)
     rig.synod('stop wiki/late')
+    printed = rig.synod('volume restore wiki/early early.tar --yes')
+    demand('wiki/late also writes' in printed, printed)
     printed = rig.synod('backups restore wiki/early --yes', timeout=300)
     demand('wiki/late also writes' in printed, printed)
 

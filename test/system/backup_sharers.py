@@ -71,12 +71,16 @@ def no_writer_is_left_with_live_files(rig):
 
 def a_file_loads_its_dumps(rig, access):
     write(rig, 'later')
-    printed = rig.synod(f'backups download {access} shop/site/db f; synod volume restore shop/site/db f --yes')
+    rig.synod(f'backups download {access} shop/site/db f; synod stop shop/site/zone')
+    printed = rig.synod('volume restore shop/site/db f --yes')
     demand(inside(rig, 'db', 'cat /data/db') == inside(rig, 'index', 'cat /data/index') == 'first', printed)
-    demand('no znodes' in printed and 'zone.1 also writes' in printed, printed)
+    demand('no znodes' in printed and 'zone also writes' in printed, printed)
+    rig.synod('start shop/site/zone')
     write(rig, 'newer')
+    rig.synod('stop shop/site/zone')
     rig.synod('volume backup shop/site/db live --live; synod volume restore shop/site/db live --yes')
     demand(inside(rig, 'db', 'cat /data/db') == 'newer', 'an old dump was loaded')
+    rig.synod('start shop/site/zone')
 
 
 def a_team_has_its_idle_volume(rig):

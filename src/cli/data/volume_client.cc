@@ -72,6 +72,11 @@ void print_step(const std::string& line) {
 
 }  // namespace
 
+Result<json::Value> read_from_scheduler(Session& session, const Target& target,
+                                        const std::string& route) {
+  return as_json(call_volumes(session, target, "GET", route, {}, Duration::seconds(30)));
+}
+
 Result<json::Value> list_stored_volumes(Session& session, const Target& target,
                                         const std::string& app, bool measures) {
   return as_json(call_volumes(session, target, "GET",

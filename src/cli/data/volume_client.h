@@ -10,6 +10,8 @@
 
 namespace synod::cli {
 
+Result<json::Value> read_from_scheduler(Session& session, const Target& target,
+                                        const std::string& route);
 // `app`: only the volumes of this one, unless it is empty.
 Result<json::Value> list_stored_volumes(Session& session, const Target& target,
                                         const std::string& app = "", bool measures = true);

@@ -10,6 +10,7 @@
 #include "cli/data/tar_stream.h"
 #include "cli/data/volume_copy.h"
 #include "cli/zk/saved_state.h"
+#include "orchestration/controllers/volumes/core/restore_choice.h"
 #include "orchestration/services/spec/failover/restore_step.h"
 #include "platform/base/text/utc.h"
 #include "platform/ports/entropy.h"
@@ -53,6 +54,32 @@ Result<std::vector<std::string>> markers_for(Session& session, const Target& tar
     }
   }
   return markers;
+}
+
+// The app scheduler checks the apps of a group. Its volume operations know no schedules.
+Status check_jobs(Session& session, const Target& target, const json::Value& operation) {
+  namespace volume_ops = services::volume_ops;
+  SYNOD_TRY_ASSIGN(const json::Value listed, list_backup_targets(session, target, "*"));
+  std::map<std::string, std::set<bool>> are_replaced;  // by job
+  for (const json::Value& row : listed["jobs"].items()) {
+    are_replaced[std::string(row["job"].as_string())].insert(
+        std::ranges::any_of(operation["parts"].items(), [&row](const json::Value& part) {
+          return part["name"] == row["name"] && part["former_agent"] == row["agent_id"];
+        }));
+  }
+  const std::string name(operation["target"].as_string());
+  for (const auto& [id, volumes] : are_replaced) {
+    if (volumes.size() == 2 && id != name) {
+      if (is_scheduled(session, target, id)) {
+        std::string own = id + "@job";
+        std::ranges::replace(own, '.', '/');
+        return Error{ErrorCode::busy, volume_ops::split_group("the job " + id, false, {name, own},
+                                                              "synod job pause " + id)};
+      }
+      print_restore_step("warning: " + volume_ops::two_moments("the job " + id, name));
+    }
+  }
+  return {};
 }
 
 // Its own id, and those of the interrupted operations whose work it finishes.
@@ -274,6 +301,7 @@ Status restore_file(Session& session, const Target& target, const RestoreOptions
       }
     }
   }
+  work.check = std::bind_front(check_jobs, std::ref(session), std::cref(target));
   if ((*manifest)["lacks_state"].as_bool()) {
     print_restore_step("warning: a file has no znodes and keys; `synod backups restore` has them");
   }
@@ -327,6 +355,13 @@ Result<std::set<std::string>> restores_to_keep(Session& session, const Target& t
     }
   }
   return ids;
+}
+
+bool is_scheduled(Session& session, const Target& target, const std::string& job) {
+  const json::Value found =
+      read_from_scheduler(session, target, "/v1/jobs/" + job + "?embed=schedules").value_or({});
+  const auto is_enabled = [](const json::Value& one) { return one["enabled"].as_bool(true); };
+  return found.is_null() || std::ranges::any_of(found["schedules"].items(), is_enabled);
 }
 
 std::map<std::string, bool> dumps_in(const json::Value& manifest, const std::string& app) {

@@ -72,6 +72,8 @@ Status undo_restore(Session& session, const Target& target, const RestoreOptions
 // The ids of the operations whose former znodes and keys may still be needed.
 Result<std::set<std::string>> restores_to_keep(Session& session, const Target& target);
 
+// Also if that is not known.
+bool is_scheduled(Session& session, const Target& target, const std::string& job);
 // The apps whose dumps a scheduled backup of `app` holds, each with whether it had a restore
 // command.
 std::map<std::string, bool> dumps_in(const json::Value& manifest, const std::string& app);

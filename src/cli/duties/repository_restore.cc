@@ -23,14 +23,6 @@ namespace volume_ops = services::volume_ops;
 
 constexpr Duration restored_wait_max = Duration::seconds(600);
 
-Result<json::Value> read_from_scheduler(Session& session, const Target& target, std::string route) {
-  http::Request request;
-  request.target = std::move(route);
-  SYNOD_TRY_ASSIGN(const http::Response answer, call_services(session, target, std::move(request)));
-  return answer.status == 200 ? parse_own_json(answer.body)
-                              : Error{ErrorCode::io, message_of(answer)};
-}
-
 Result<std::map<std::string, json::Value>> all_apps(Session& session, const Target& target) {
   SYNOD_TRY_ASSIGN(const json::Value listed, read_from_scheduler(session, target, "/v2/apps"));
   std::map<std::string, json::Value> apps;
@@ -131,12 +123,7 @@ Result<std::vector<volume_ops::RestoredGroup>> choose_groups(
   volume_ops::RestoreQuestion question = question_of(choice, setting.data, setting.apps);
   question.backups = saved_instances(setting.snapshots);
   for (const auto& [id, written] : setting.data.jobs) {
-    const json::Value job =
-        read_from_scheduler(setting.session, setting.target, "/v1/jobs/" + id + "?embed=schedules")
-            .value_or({});
-    const auto is_enabled = [](const json::Value& one) { return one["enabled"].as_bool(true); };
-    question.jobs[id] = {on_nodes(written),
-                         job.is_null() || std::ranges::any_of(job["schedules"].items(), is_enabled),
+    question.jobs[id] = {on_nodes(written), is_scheduled(setting.session, setting.target, id),
                          is_hidden_from(choice, access::place_of_job(id))};
   }
   std::vector<volume_ops::RestoredGroup> groups = volume_ops::choose_restore(std::move(question));

@@ -267,6 +267,7 @@ class Restoration {
     // An app whose minAvailable lets none stop would wait forever.
     request.set("with_instances", companions)
         .set("with_volumes", site.instances.size() > 1 ? idle : json::Value::Array())
+        .set("restore", json::Value::object({{"checked", true}}))
         .set("force", setting_.choice.options.all)
         .set("restricted", setting_.choice.is_restricted);
     work_.requests.push_back(request.set("manifest", manifest.set("instances", instances)));

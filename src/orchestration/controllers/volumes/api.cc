@@ -54,7 +54,7 @@ bool is_volume_name(const std::string& name) {
 Status read_restore(const json::Value& body, Request* request) {
   const json::Value& given = body["restore"];
   const std::set<std::string> fields = {"id",       "scope", "plan", "keep_s",
-                                        "state_in", "undo",  "more"};
+                                        "state_in", "undo",  "more", "checked"};
   for (const auto& [name, value] : given.members()) {
     if (!fields.contains(name)) {
       return Error{ErrorCode::invalid_argument, "unknown field \"restore." + name + "\""};
@@ -82,7 +82,8 @@ Status read_restore(const json::Value& body, Request* request) {
                       .subject = subject,
                       .awaits_state = !given["state_in"].items().empty(),
                       .undoes = undone,
-                      .keep_ms = keep_s * 1000};
+                      .keep_ms = keep_s * 1000,
+                      .is_checked = given["checked"].as_bool()};
   for (const json::Value& place : given["state_in"].items()) {
     request->restore.state_in.emplace(place.as_string());
   }

@@ -256,6 +256,7 @@ json::Value operation_document(const Operation& operation) {
                                     {"namespace", part.name_space},
                                     {"mounted_by", part.mounted_by},
                                     {"from_agent", part.from_agent},
+                                    {"former_agent", part.former_agent},
                                     {"kept_for", part.kept_for},
                                     {"file", part.file}}));
   }

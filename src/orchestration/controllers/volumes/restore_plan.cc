@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "orchestration/controllers/volumes/adoption.h"
+#include "orchestration/controllers/volumes/core/restore_choice.h"
 #include "orchestration/controllers/volumes/observation.h"
 #include "orchestration/controllers/volumes/other_writers.h"
 #include "orchestration/controllers/volumes/restarts.h"
@@ -230,27 +231,65 @@ std::string source_of(const Part& part, const std::vector<const json::Value*>& m
   return "its data from before the restore";
 }
 
-// Those that write to a replaced volume, and to one that the restore leaves as it is.
-void warn_of_other_writers(const Situation& situation, Operation* operation) {
-  for (const Mounter& one : situation.mounters) {
-    std::set<bool> are_replaced;
-    for (const AppVolume& volume : one.volumes) {
-      const auto replaces_it = [&](const Part& part) {
-        return part.former_agent == one.agent_id &&
-               (part.can_be_shared() ? core::is_within(volume.path, part.to_path)
-                                     : part.name == volume.name && part.mounted_by == one.name());
-      };
-      if (volume.writes && !one.ends_by_itself && !one.agent_id.empty()) {
-        are_replaced.insert(std::ranges::any_of(operation->parts, replaces_it));
-      }
-    }
-    if (are_replaced.size() == 2 && one.app != operation->app &&
-        !std::ranges::contains(operation->after, one.app, &Site::app) &&
-        situation.may(access::Right::see, one.place)) {
-      operation->notes.push_back(fmt::format(
-          "warning: {} also writes to these volumes, and its others stay as they are", one.name()));
+// Whether it writes to a replaced volume, and to one that the restore leaves as it is.
+bool is_split_by(const Situation& situation, const Operation& operation, const Mounter& one) {
+  std::set<bool> are_replaced;
+  for (const AppVolume& volume : one.volumes) {
+    const auto replaces_it = [&](const Part& part) {
+      // A global app stays with the volume that a sharer leaves.
+      return part.former_agent == one.agent_id && !(one.is_global && changes_node(part)) &&
+             (part.can_be_shared() ? core::is_within(volume.path, part.to_path)
+                                   : part.name == volume.name && part.mounted_by == one.name());
+    };
+    if (volume.writes &&
+        (!volume.is(volumes::Kind::directory) || situation.rule_of(volume).is_allowed)) {
+      are_replaced.insert(std::ranges::any_of(operation.parts, replaces_it));
     }
   }
+  return are_replaced.size() == 2;
+}
+
+std::string name_shown_of(const Situation& situation, const Mounter& one) {
+  return situation.may(access::Right::see, one.place) ? one.app : "an app of another namespace";
+}
+
+std::set<std::string> group_of_writer(const Situation& situation, const Mounter& writer) {
+  std::vector<WritingUse> uses;
+  for (const Mounter& one : situation.mounters) {
+    for (const AppVolume& volume : one.volumes) {
+      if (volume.writes && !one.ends_by_itself && one.agent_id == writer.agent_id) {
+        uses.push_back({name_shown_of(situation, one), {one.agent_id, volume.path}});
+      }
+    }
+  }
+  std::set<std::string> names = {situation.target.name};
+  for (const VolumeGroup& group : group_volumes(uses)) {
+    names.insert_range(group.writers.contains(writer.app) ? group.writers
+                                                          : std::set<std::string>());
+  }
+  return names;
+}
+
+Status check_group_is_whole(const Situation& situation, Operation* operation) {
+  const std::string& name = situation.target.name;
+  for (const Mounter& one : situation.mounters) {
+    if (one.ends_by_itself || one.agent_id.empty() || one.app == operation->app ||
+        std::ranges::contains(operation->after, one.app, &Site::app) ||
+        !is_split_by(situation, *operation, one)) {
+      continue;
+    }
+    const core::App& app = situation.core.apps().at(one.app).app;
+    const auto mode = app.labels.find("backup.mode");
+    const std::string other = name_shown_of(situation, one);
+    if (app.instances != 0 && !is_named_by({name}, one.app) &&
+        (mode == app.labels.end() || mode->second != "off")) {
+      return Error{ErrorCode::busy,
+                   split_group(other, other != one.app, group_of_writer(situation, one),
+                               command_to_stop(one.app, one.is_global))};
+    }
+    operation->notes.push_back("warning: " + two_moments(other, name));
+  }
+  return {};
 }
 
 }  // namespace
@@ -291,7 +330,7 @@ Result<Operation> joined_restore(const Situation& situation, std::vector<Operati
       restore.repairs.insert(id);
     }
   }
-  warn_of_other_writers(situation, &operation);
+  SYNOD_TRY(restore.is_checked ? Status() : check_group_is_whole(situation, &operation));
   return operation;
 }
 

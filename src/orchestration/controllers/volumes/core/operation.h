@@ -87,6 +87,7 @@ struct Restore {
   std::string undoes = {};                 // an operation
   std::set<std::string> repairs = {};      // half-done operations, whose suspensions it ends
   std::int64_t keep_ms = 0;
+  bool is_checked = false;      // by choose_restore(), which also knows what the backups have
   bool has_replaced = false;    // it has begun to, so it is not repeated but undone
   std::int64_t expires_ms = 0;  // when its copies are deleted; 0: it has none, or has not ended
 

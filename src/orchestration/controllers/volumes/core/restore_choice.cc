@@ -235,9 +235,7 @@ class RestoreChooser {
   void object(const VolumeGroup& group, const std::string& owner, const std::string& other,
               bool is_hidden, const std::string& stop) {
     if (stop.empty()) {
-      return warn(owner, fmt::format("{} also writes to the volumes of {}, and gets data of two "
-                                     "moments",
-                                     other, owner));
+      return warn(owner, two_moments(other, owner));
     }
     std::set<std::string> names;
     bool are_named = true;
@@ -246,22 +244,14 @@ class RestoreChooser {
       names.insert(shown(saved_with.empty() ? one->owner : saved_with));
       are_named &= is_named(saved_with.empty() ? one->owner : saved_with);
     }
-    refuse(
-        owner,
-        fmt::format("{} shares a volume with it, and would start on data of two moments. {}", other,
-                    is_hidden   ? "An administrator can restore both"
-                    : are_named ? "They have no backup in common. To accept that, first: " + stop
-                                : fmt::format("Restore both: their group is {}. Or first: {}",
-                                              fmt::join(names, ", "), stop)));
+    refuse(owner, split_group(other, is_hidden, are_named ? std::set<std::string>() : names, stop));
   }
 
   void object_for_app(const VolumeGroup& group, const std::string& owner, const Candidate& other,
                       bool may_differ) {
     const VolumeOwner& its = owner_of(other);
     object(group, owner, shown(other.owner), its.is_hidden,
-           its.wanted == 0 || may_differ
-               ? ""
-               : (its.is_global ? "synod delete " : "synod stop ") + other.owner);
+           its.wanted == 0 || may_differ ? "" : command_to_stop(other.owner, its.is_global));
   }
 
   bool are_of_one_copy(const Candidate& one, const Candidate& other) const {
@@ -483,6 +473,25 @@ std::multimap<std::string, std::size_t> usable_backups(const std::vector<SavedIn
     }
   }
   return by_owner;
+}
+
+std::string command_to_stop(const std::string& app, bool is_global) {
+  return (is_global ? "synod delete " : "synod stop ") + app;
+}
+
+std::string split_group(const std::string& other, bool is_hidden,
+                        const std::set<std::string>& group, const std::string& stop) {
+  return fmt::format(
+      "{} shares a volume with it, and would start on data of two moments. {}", other,
+      is_hidden       ? "An administrator can restore both"
+      : group.empty() ? "They have no backup in common. To accept that, first: " + stop
+                      : fmt::format("Restore both: their group is {}. Or first: {}",
+                                    fmt::join(group, ", "), stop));
+}
+
+std::string two_moments(const std::string& other, const std::string& owner) {
+  return fmt::format("{} also writes to the volumes of {}, and gets data of two moments", other,
+                     owner);
 }
 
 bool is_named_by(const std::vector<std::string>& names, const std::string& owner) {

@@ -90,6 +90,13 @@ struct RestoredGroup {
 // Their positions, by owner. A backup that was interrupted has left its copy with only some of its
 // apps. Those go back to the copy before, which the others still have.
 std::multimap<std::string, std::size_t> usable_backups(const std::vector<SavedInstance>& all);
+// No restore takes a part of a group while `other`, which writes to that part and to the rest, is
+// to run. Its user accepts data of two moments by the command `stop`, and is then only warned.
+// `group`: empty if all of it is named.
+std::string split_group(const std::string& other, bool is_hidden,
+                        const std::set<std::string>& group, const std::string& stop);
+std::string command_to_stop(const std::string& app, bool is_global);
+std::string two_moments(const std::string& other, const std::string& owner);
 // "shop/db" is named by "shop/db" and by "shop".
 bool is_named_by(const std::vector<std::string>& names, const std::string& owner);
 // Whether a restore of these names is of the scope `lost` by default.
