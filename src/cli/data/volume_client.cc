@@ -74,7 +74,7 @@ void print_step(const std::string& line) {
 
 Result<json::Value> read_from_scheduler(Session& session, const Target& target,
                                         const std::string& route) {
-  return as_json(call_volumes(session, target, "GET", route, {}, Duration::seconds(30)));
+  return as_json(call_volumes(session, target, "GET", route, {}, Duration::seconds(5)));
 }
 
 Result<json::Value> list_stored_volumes(Session& session, const Target& target,

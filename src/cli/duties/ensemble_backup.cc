@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "cli/data/tar_stream.h"
+#include "cli/data/volume_client.h"
 #include "cli/duties/backup_quota.h"
 #include "cli/zk/znode_tree.h"
 #include "platform/base/text/strings.h"
 #include "platform/ports/entropy.h"
-#include "server/calls/services_client.h"
 #include "server/config/secret_file.h"
 
 namespace synod::cli {
@@ -18,21 +18,13 @@ namespace {
 // Earlier releases reject a layout that they do not know.
 constexpr char ensemble_member[] = "layout-znodes";
 constexpr char unfinished_znode[] = "/.synod-restore";
-
-Result<json::Value> ask_for_ensembles(Session& session, const Target& target,
-                                      const std::string& rest) {
-  http::Request request;
-  request.target = "/synod/v1/ensembles" + rest;
-  SYNOD_TRY_ASSIGN(const http::Response answer, call_services(session, target, std::move(request)));
-  return answer.status == 200 ? parse_own_json(answer.body)
-                              : Error{ErrorCode::refused, message_of(answer)};
-}
+constexpr char ensembles_route[] = "/synod/v1/ensembles";
 
 // As its super user, whom no ACL stops.
 Status connect_to_ensemble(Session& session, const Target& target, const std::string& name,
                            ZnodeTree* tree) {
-  SYNOD_TRY_ASSIGN(const json::Value found,
-                   ask_for_ensembles(session, target, "/" + name + "?credentials=true"));
+  const std::string route = fmt::format("{}/{}?credentials=true", ensembles_route, name);
+  SYNOD_TRY_ASSIGN(const json::Value found, read_from_scheduler(session, target, route));
   Target members;
   members.coordinators = text::to_strings(text::fields(found["connect"].as_string(), ","));
   if (members.coordinators.empty() || found["credentials"].is_null()) {
@@ -65,7 +57,7 @@ Status read_saved_znodes(Repository& repository, const Repository::Snapshot& sna
 }  // namespace
 
 Result<json::Value> team_ensembles(Session& session, const Target& target) {
-  SYNOD_TRY_ASSIGN(const json::Value listed, ask_for_ensembles(session, target, ""));
+  SYNOD_TRY_ASSIGN(const json::Value listed, read_from_scheduler(session, target, ensembles_route));
   json::Value all = json::Value::object();
   for (const json::Value& one : listed["ensembles"].items()) {
     if (one["adoption"].is_null() && !one["deleting"].as_bool()) {
