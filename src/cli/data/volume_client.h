@@ -10,6 +10,8 @@
 
 namespace synod::cli {
 
+Result<json::Value> read_from_scheduler(Session& session, const Target& target,
+                                        const std::string& route);
 // `app`: only the volumes of this one, unless it is empty.
 Result<json::Value> list_stored_volumes(Session& session, const Target& target,
                                         const std::string& app = "", bool measures = true);
@@ -32,6 +34,7 @@ class VolumeOperation {
 
   // May be repeated. already_exists: another operation is in the way, and will end.
   Status begin(const json::Value& request);
+  const Target& target() const { return target_; }
   const json::Value& state() const { return state_; }
   // Until it is at that step, or is done. Its failure is the error.
   Status await(const std::string& step);

@@ -6,7 +6,6 @@
 #include <cstdlib>
 
 #include "cli/data/tar_stream.h"
-#include "cli/duties/app_state.h"
 #include "cli/duties/saved_copy.h"
 #include "orchestration/services/spec/failover/restore_step.h"
 #include "platform/access/rights.h"
@@ -53,16 +52,12 @@ class Restoration {
     }
     work_.check = std::bind_front(check_displaced, setting_.choice);
     for (const auto& [name, state] : states_) {
-      setting_.say(setting_.choice.options.yes
-                       ? "restoring the znodes and keys of " + name
-                       : "replace  the znodes and keys of " + name + ", which are not set aside");
-      work_.write_state = [&setting = setting_, states = states_]() -> Status {
-        for (const auto& [app, its] : states) {
-          SYNOD_TRY(write_app_state(setting.session, setting.target, "/" + app, its,
-                                    setting.repository.meanwhile));
-        }
-        return {};
-      };
+      setting_.say((setting_.choice.options.yes ? "restoring the znodes and keys of "
+                                                : "replace  the znodes and keys of ") +
+                   name);
+      for (const json::Value& part : state.items()) {
+        work_.states[access::top_of("/" + name)].push(part);
+      }
     }
     return work_;
   }
@@ -272,6 +267,7 @@ class Restoration {
     // An app whose minAvailable lets none stop would wait forever.
     request.set("with_instances", companions)
         .set("with_volumes", site.instances.size() > 1 ? idle : json::Value::Array())
+        .set("restore", json::Value::object({{"checked", true}}))
         .set("force", setting_.choice.options.all)
         .set("restricted", setting_.choice.is_restricted);
     work_.requests.push_back(request.set("manifest", manifest.set("instances", instances)));

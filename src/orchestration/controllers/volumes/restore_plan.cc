@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "orchestration/controllers/volumes/adoption.h"
+#include "orchestration/controllers/volumes/core/restore_choice.h"
 #include "orchestration/controllers/volumes/observation.h"
 #include "orchestration/controllers/volumes/other_writers.h"
 #include "orchestration/controllers/volumes/restarts.h"
@@ -91,11 +92,22 @@ Result<Operation> join_plans(const core::Core& core, const std::vector<Operation
 }
 
 bool replaces_all_of(const Operation& operation, const Operation& earlier) {
-  return std::ranges::all_of(earlier.parts, [&operation](const Part& part) {
-    return std::ranges::any_of(operation.parts, [&part](const Part& one) {
-      return one.kind == part.kind && one.name == part.name && one.mounted_by == part.mounted_by;
-    });
-  });
+  return !earlier.parts.empty() &&
+         std::ranges::all_of(earlier.parts, [&operation](const Part& part) {
+           return std::ranges::any_of(operation.parts, [&part](const Part& one) {
+             return one.kind == part.kind && one.name == part.name &&
+                    one.mounted_by == part.mounted_by;
+           });
+         });
+}
+
+// Nobody has started its apps since, so their data is as it has left it.
+bool is_unrepaired(const Situation& situation, const Operation& earlier) {
+  return earlier.kind == Kind::restore && earlier.is_half_done &&
+         situation.may(access::Right::change, earlier.place) &&
+         std::ranges::any_of(situation.core.apps(), [&earlier](const auto& app) {
+           return app.second.suspensions.contains(earlier.id);
+         });
 }
 
 // Empty unless exactly one of the agent's volumes fits.
@@ -219,27 +231,65 @@ std::string source_of(const Part& part, const std::vector<const json::Value*>& m
   return "its data from before the restore";
 }
 
-// Those that write to a replaced volume, and to one that the restore leaves as it is.
-void warn_of_other_writers(const Situation& situation, Operation* operation) {
-  for (const Mounter& one : situation.mounters) {
-    std::set<bool> are_replaced;
-    for (const AppVolume& volume : one.volumes) {
-      const auto replaces_it = [&](const Part& part) {
-        return part.former_agent == one.agent_id &&
-               (part.can_be_shared() ? core::is_within(volume.path, part.to_path)
-                                     : part.name == volume.name && part.mounted_by == one.name());
-      };
-      if (volume.writes && !one.ends_by_itself && !one.agent_id.empty()) {
-        are_replaced.insert(std::ranges::any_of(operation->parts, replaces_it));
-      }
-    }
-    if (are_replaced.size() == 2 && one.app != operation->app &&
-        !std::ranges::contains(operation->after, one.app, &Site::app) &&
-        situation.may(access::Right::see, one.place)) {
-      operation->notes.push_back(fmt::format(
-          "warning: {} also writes to these volumes, and its others stay as they are", one.name()));
+// Whether it writes to a replaced volume, and to one that the restore leaves as it is.
+bool is_split_by(const Situation& situation, const Operation& operation, const Mounter& one) {
+  std::set<bool> are_replaced;
+  for (const AppVolume& volume : one.volumes) {
+    const auto replaces_it = [&](const Part& part) {
+      // A global app stays with the volume that a sharer leaves.
+      return part.former_agent == one.agent_id && !(one.is_global && changes_node(part)) &&
+             (part.can_be_shared() ? core::is_within(volume.path, part.to_path)
+                                   : part.name == volume.name && part.mounted_by == one.name());
+    };
+    if (volume.writes &&
+        (!volume.is(volumes::Kind::directory) || situation.rule_of(volume).is_allowed)) {
+      are_replaced.insert(std::ranges::any_of(operation.parts, replaces_it));
     }
   }
+  return are_replaced.size() == 2;
+}
+
+std::string name_shown_of(const Situation& situation, const Mounter& one) {
+  return situation.may(access::Right::see, one.place) ? one.app : "an app of another namespace";
+}
+
+std::set<std::string> group_of_writer(const Situation& situation, const Mounter& writer) {
+  std::vector<WritingUse> uses;
+  for (const Mounter& one : situation.mounters) {
+    for (const AppVolume& volume : one.volumes) {
+      if (volume.writes && !one.ends_by_itself && one.agent_id == writer.agent_id) {
+        uses.push_back({name_shown_of(situation, one), {one.agent_id, volume.path}});
+      }
+    }
+  }
+  std::set<std::string> names = {situation.target.name};
+  for (const VolumeGroup& group : group_volumes(uses)) {
+    names.insert_range(group.writers.contains(writer.app) ? group.writers
+                                                          : std::set<std::string>());
+  }
+  return names;
+}
+
+Status check_group_is_whole(const Situation& situation, Operation* operation) {
+  const std::string& name = situation.target.name;
+  for (const Mounter& one : situation.mounters) {
+    if (one.ends_by_itself || one.agent_id.empty() || one.app == operation->app ||
+        std::ranges::contains(operation->after, one.app, &Site::app) ||
+        !is_split_by(situation, *operation, one)) {
+      continue;
+    }
+    const core::App& app = situation.core.apps().at(one.app).app;
+    const auto mode = app.labels.find("backup.mode");
+    const std::string other = name_shown_of(situation, one);
+    if (app.instances != 0 && !is_named_by({name}, one.app) &&
+        (mode == app.labels.end() || mode->second != "off")) {
+      return Error{ErrorCode::busy,
+                   split_group(other, other != one.app, group_of_writer(situation, one),
+                               command_to_stop(one.app, one.is_global))};
+    }
+    operation->notes.push_back("warning: " + two_moments(other, name));
+  }
+  return {};
 }
 
 }  // namespace
@@ -274,20 +324,24 @@ Result<Operation> joined_restore(const Situation& situation, std::vector<Operati
                      agent_name_of(situation.facts, part.to_agent) + " is no longer available"};
       }
     }
-    if (earlier.is_half_done && earlier.kind == Kind::restore &&
-        situation.may(access::Right::change, earlier.place) &&
-        replaces_all_of(operation, earlier)) {
+    const bool repeats = earlier.is_half_done && earlier.restore.id == restore.id &&
+                         earlier.place == operation.place;
+    if ((repeats || is_unrepaired(situation, earlier)) && replaces_all_of(operation, earlier)) {
       restore.repairs.insert(id);
     }
   }
-  warn_of_other_writers(situation, &operation);
+  SYNOD_TRY(restore.is_checked ? Status() : check_group_is_whole(situation, &operation));
   return operation;
 }
 
-Result<Operation> plan_undo(const Situation& situation, const Operation& restore,
+Result<Operation> plan_undo(const Situation& situation, const Records& records,
                             std::int64_t wall_ms) {
-  if (!restore.restore.has_replaced || restore.parts.empty() ||
-      restore.restore.expires_ms <= wall_ms) {
+  const Operation& restore = records.operations.at(situation.request.restore.undoes);
+  const bool has_replaced = restore.restore.has_replaced;
+  // Otherwise it was interrupted while it wrote znodes and keys.
+  if (restore.parts.empty() ||
+      (has_replaced ? restore.restore.expires_ms <= wall_ms
+                    : restore.restore.keep_ms == 0 || !is_unrepaired(situation, restore))) {
     return Error{ErrorCode::not_found, "that restore has nothing set aside any more"};
   }
   Operation undo;
@@ -297,15 +351,20 @@ Result<Operation> plan_undo(const Situation& situation, const Operation& restore
   undo.force = true;  // the restore has stopped the same instances
   undo.is_restricted = situation.is_restricted();
   undo.restore = situation.request.restore;
-  if (restore.is_half_done) {
-    undo.restore.repairs = {restore.id};
+  for (const auto& [id, earlier] : records.operations) {
+    if ((id == restore.id || restore.restore.repairs.contains(id) ||
+         earlier.restore.undoes == restore.id) &&
+        is_unrepaired(situation, earlier)) {
+      undo.restore.repairs.insert(id);
+    }
   }
   for (Site site : restore.after) {
     site.app = site.app.empty() ? restore.app : site.app;
     undo.after.push_back(std::move(site));
   }
   for (const Part& part : restore.parts) {
-    SYNOD_TRY(add_undone_part(situation, restore, part, &undo));
+    SYNOD_TRY(has_replaced ? add_undone_part(situation, restore, part, &undo) : Status());
+    SYNOD_TRY(undo.restore.awaits_state ? suspend_users_of(situation, part, &undo) : Status());
   }
   if (undo.parts.empty() && !restore.is_half_done) {
     return Error{ErrorCode::busy, undo.notes.back().substr(undo.notes.back().find(' ') + 1)};

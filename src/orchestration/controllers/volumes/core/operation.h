@@ -81,11 +81,13 @@ struct Site {
 struct Restore {
   std::string id = {};       // of the command, and of the copies that it sets aside
   std::string subject = {};  // tells the command's operations apart, and is equal in a repetition
-  bool has_state = false;    // znodes or keys
+  std::set<std::string> state_in = {};  // the namespaces in which it replaces znodes or keys
+  bool awaits_state = false;            // its client has yet to set those aside, and to write them
   std::set<std::string> lost_agents = {};  // it fails if one returns before the apps have stopped
   std::string undoes = {};                 // an operation
   std::set<std::string> repairs = {};      // half-done operations, whose suspensions it ends
   std::int64_t keep_ms = 0;
+  bool is_checked = false;      // by choose_restore(), which also knows what the backups have
   bool has_replaced = false;    // it has begun to, so it is not repeated but undone
   std::int64_t expires_ms = 0;  // when its copies are deleted; 0: it has none, or has not ended
 
