@@ -71,12 +71,8 @@ Result<TarEntry> parse_tar_header(ByteView bytes) {
     stored += static_cast<std::uint64_t>(length);
   }
   parsed.padded_size = stored + tar_padding(stored);
-  parsed.is_regular =
-      archive_entry_filetype(entry) == AE_IFREG && archive_entry_hardlink(entry) == nullptr;
   parsed.owner = {static_cast<std::uint64_t>(archive_entry_uid(entry)),
                   static_cast<std::uint64_t>(archive_entry_gid(entry))};
-  parsed.changed_at =
-      fmt::format("{}.{:09}", archive_entry_ctime(entry), archive_entry_ctime_nsec(entry));
   return parsed;
 }
 

@@ -33,9 +33,7 @@ struct TarEntry {
   std::string name;
   std::uint64_t size = 0;
   std::uint64_t padded_size = 0;  // of the content that follows, which has no holes
-  bool is_regular = false;
   TarOwner owner;
-  std::string changed_at;  // its ctime, as "1700000000.250000000"
 };
 
 // Of a regular file. It is one block if the name has at most 100 bytes.
