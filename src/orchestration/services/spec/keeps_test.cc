@@ -94,7 +94,7 @@ TEST(Keeps, a_record_tells_the_next_leader_where_the_volumes_are) {
   EXPECT_EQ(read->app.keeps, core::Keeps::volumes);
 }
 
-TEST(Keeps, a_single_writer_stays_with_its_host_path) {
+TEST(Keeps, each_writer_stays_with_its_host_path) {
   for (const std::string kind : {"compose.project", "other"}) {
     const auto of = [&](const std::string& path, int instances, const std::string& label = "a") {
       return read_app(R"(,"instances":)" + std::to_string(instances) + R"(,"labels":{")" + kind +
@@ -106,8 +106,9 @@ TEST(Keeps, a_single_writer_stays_with_its_host_path) {
     };
     EXPECT_EQ(of("/mnt/db", 1), core::Keeps::volumes) << kind;
     EXPECT_EQ(of("/devel", 0), core::Keeps::volumes) << kind;
-    EXPECT_EQ(of("/mnt/db", 2), core::Keeps::folders) << kind;
+    EXPECT_EQ(of("/mnt/db", 2), core::Keeps::volumes) << kind;
     EXPECT_EQ(of("/mnt/db", 1, "storage.shared"), core::Keeps::folders) << kind;
+    EXPECT_EQ(of("/mnt/db", 2, "storage.shared"), core::Keeps::folders) << kind;
     EXPECT_EQ(of("/etc/localtime", 1), core::Keeps::folders) << kind;
   }
 }
