@@ -119,6 +119,8 @@ def configured_by_hand(rig):
     zk = f'--zk zk://{nodes[0].address}:2181'
     eventually(lambda: nodes[0].shell(f'synod zk create /kept {zk}'))
     eventually(lambda: nodes[0].shell(f'synod zk reconfig --add "{lines[1]},{lines[2]}" {zk}'))
+    for node in nodes[1:]:  # one that was added before it had the log votes a moment later
+        eventually(lambda node=node: node.shell('journalctl | grep -E "engine (follower|leader) "'))
     rejoins(nodes[0], False)
 
 
