@@ -5,7 +5,7 @@ import dataclasses
 import shutil
 import sys
 
-from image_volumes import home_of, push_images, rows_of, store, waits_through_a_drain, with_host_path
+from image_volumes import explains, home_of, push_images, rows_of, store, waits_through_a_drain, with_host_path
 from machines import sandbox
 from machines.checks import demand, eventually
 from volume_catalog import has, holds, write
@@ -32,6 +32,17 @@ def the_running_tasks_are_adopted(rig, before, after):
     holds(rig, 'shop/sql', after)
 
 
+def running_replicas_are_tied(rig):
+    homes = {row['instance']: row['agent'] for row in rows_of(rig, 'shop/pair')}
+    demand(sorted(homes.values()) == ['h1', 'h2'], homes)
+    home = homes['shop/pair.2']
+    rig.laptop.attempt(f'synod drain {home}', timeout=90)
+    explains(rig, 'shop/pair', f'its volumes are on {home}')
+    rig.synod(f'drain --off {home}')
+    holds(rig, 'shop/pair.2', 'second')
+    rig.synod('delete shop/pair')
+
+
 def the_old_release_moves_them(rig):
     home = home_of(rig, 'shop/files')
     rig.synod('cluster upgrade --rollback', timeout=900)
@@ -45,13 +56,16 @@ def test(rig, check):
     rig.software = dataclasses.replace(rig.software, package=rig.software.old_package)
     push_images(rig)
     rig.up(control=1, workers=1)
-    rig.synod('acl limit /shop host_paths+=/srv/db:own')
+    rig.synod('acl limit /shop host_paths+=/srv/db:own; synod acl limit /shop host_paths+=/srv/pair:own')
+    rig.apply(with_host_path('/shop/pair', '/srv/pair', instances=2, constraints=[['hostname', 'GROUP_BY']]))
+    write(rig, 'shop/pair.2', 'second')
     rig.apply(store('/shop/sql'), with_host_path('/shop/files', '/srv/db'), user='ann')
     for app in APPS:
         write(rig, app, 'one')
     shutil.copy(new, f'{rig.laptop.root}/root/next.deb')
     rig.laptop.shell('dpkg -i --force-confold next.deb')
     check('the running tasks are adopted', the_running_tasks_are_adopted, rig, 'one', 'two')
+    check('running replicas are tied', running_replicas_are_tied, rig)
     check('the old release moves them', the_old_release_moves_them, rig)
     check('they keep their newer data', the_running_tasks_are_adopted, rig, 'three', 'four')
 
