@@ -285,6 +285,8 @@ def restore_from_the_log(nodes):
     expect('a wrong password', nodes.on(2, *join, 'digest:super:wrong', code=1), 'holds a secure cluster')
     with open(nodes.folder(1) + '/super') as password:
         expect('its join', nodes.on(2, *join, 'digest:' + password.read().strip()), 'with TLS')
+    expect('an old token', nodes.admin(2, 'secret', 'ls', code=1), 'synod acl confirm')
+    nodes.on(2, 'acl', 'confirm', f'--master={folder}/m1/master.sock')
     expect('its secrets', nodes.admin(2, 'secret', 'ls'), '/shop/key')
     nodes.on(2, 'down')
     print("a coordinator's backup of a secure cluster is secure again", flush=True)

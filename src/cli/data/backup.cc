@@ -25,6 +25,7 @@
 #include "server/config/escaped_output.h"
 #include "server/config/flags.h"
 #include "server/config/zoo_config_file.h"
+#include "server/node/node_file.h"
 #include "server/session/session.h"
 #include "server/session/word.h"
 
@@ -318,6 +319,8 @@ Result<int> restore(machine::Machine& machine, const RestoreFlags& flags) {
   const std::string as_of = zxid_text(replayed.state.last_zxid());
   const NodeId self = flags.id == 0 ? manifest->node : NodeId(static_cast<std::uint32_t>(flags.id));
   SYNOD_TRY_ASSIGN(const std::vector<NodeId> members, parse_members(flags.members, self));
+  SYNOD_TRY_ASSIGN(const bool is_suspended,
+                   suspend_credentials(replayed.state, "/mesos", machine.main_lane().wall()));
   coordinator::Refounding founding = found_anew(machine, replayed, members);
   founding.node = self;
   SYNOD_TRY(write_other_members(machine, flags.to, replayed, founding, self, ""));
@@ -336,6 +339,13 @@ Result<int> restore(machine::Machine& machine, const RestoreFlags& flags) {
       flags.to, self.value(), as_of, time_text(whole ? manifest->time : replayed.time),
       contents_in_words(replayed.state), zxid_text(replayed.state.last_zxid()));
   print_cluster_needs(replayed.state);
+  if (is_suspended) {
+    stdio::println(
+        "The backup lacks later revocations, so no user's credential counts yet. Repeat those "
+        "as root beside a master, with --master SOCKET, and then run: synod acl confirm --master "
+        "SOCKET\nA joined node's socket is {}.",
+        NodePaths("").master_socket);
+  }
   return exit_success;
 }
 

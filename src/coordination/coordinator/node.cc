@@ -12,6 +12,7 @@
 #include "coordination/coordinator/journal/journal.h"
 #include "coordination/coordinator/task_admission.h"
 #include "coordination/coordinator/zookeeper/door.h"
+#include "coordination/coordinator/zookeeper/rights.h"
 #include "platform/access/namespace_state.h"
 #include "platform/base/check.h"
 #include "platform/ports/resolve.h"
@@ -324,7 +325,18 @@ struct Node::Parts {
     ports::resolve_own(lanes.network, *lanes.edges[0], listener.at, own_name_patience, resolved);
   }
 
+  // On the first edge's Lane, where all listeners are.
+  bool is_unconfirmed(const ports::Peer& peer) const {
+    return !peer.certificate_subject.empty() &&
+           edges[0]->peek_at_state([&](const znode::State& state) {
+             return awaits_confirmation(state.tree(), options.config.auth.rights, peer);
+           });
+  }
+
   void accept_etcd(std::unique_ptr<ports::Stream> stream, const EtcdListener& listener) {
+    if (is_unconfirmed(stream->peer())) {
+      return;
+    }
     const EdgeIndex to = next_etcd_service;
     next_etcd_service = static_cast<EdgeIndex>((to + 1) % edges.size());
     etcd_lane(to).post([this, to, listener, stream = std::move(stream)]() mutable {
@@ -418,6 +430,9 @@ struct Node::Parts {
 
   // Round and round the edges.
   void accept(std::unique_ptr<ports::Stream> stream) {
+    if (is_unconfirmed(stream->peer())) {
+      return;
+    }
     const EdgeIndex to = next_edge;
     next_edge = static_cast<EdgeIndex>((next_edge + 1) % edges.size());
     if (to == 0) {

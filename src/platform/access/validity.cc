@@ -63,10 +63,10 @@ std::optional<std::string> why_unconfirmed(const Book& book, const Authenticatio
     return std::nullopt;
   }
   const auto token = book.tokens.find(shown.token);
-  // Nothing records when a password was set.
+  // Nothing records when a password was set. The restore itself may issue a certificate.
   const bool is_restored = token != book.tokens.end()
                                ? token->second.made_ms / 1000 <= restore->second
-                           : !shown.certificate.empty() ? shown.since_ms / 1000 <= restore->second
+                           : !shown.certificate.empty() ? shown.since_ms / 1000 < restore->second
                                                         : !shown.account.empty();
   if (!is_restored) {
     return std::nullopt;

@@ -48,8 +48,8 @@ TEST_F(Validity, a_certificate_is_the_parent_of_its_tokens) {
 
 TEST_F(Validity, a_restore_suspends_the_credentials_that_are_older) {
   const Authentication token = create("a", session, login_ms);
-  const Authentication older{.since_ms = login_ms, .certificate = "bob"};
-  const Authentication newer{.since_ms = login_ms + 1000, .certificate = "bob"};
+  const Authentication older{.since_ms = login_ms - 1000, .certificate = "bob"};
+  const Authentication newer{.since_ms = login_ms, .certificate = "bob"};
   book.revoked_certificates[restored_credentials] = login_ms / 1000;
   EXPECT_TRUE(why_invalid(book, token, login_ms));
   EXPECT_TRUE(why_invalid(book, session, login_ms));

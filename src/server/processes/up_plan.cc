@@ -77,7 +77,7 @@ class Planner {
     } else if (options_.closes_registry) {
       plan_.registry = registry_file(plan_.directory);
     }
-    plan_.zk = options_.zk.empty() ? own_zk() : options_.zk;
+    plan_.zk = options_.zk.empty() ? own_zk(plan_.tls) : options_.zk;
     if (options_.zk.empty()) {
       coordinators();
     }
@@ -88,15 +88,20 @@ class Planner {
   }
 
  private:
-  std::string own_zk() const {
+  std::string own_zk(const std::string& tls) const {
     std::string zk = "zk://";
     for (std::int64_t i = 0; i < options_.coordinators; ++i) {
       zk += (i == 0 ? "" : ",") + at(ports_.client + i);
     }
-    return zk + "/mesos" + (options_.secure ? "?tls=" + plan_.tls : "");
+    return zk + "/mesos" + (options_.secure ? "?tls=" + tls : "");
   }
 
   std::string in_tls(const std::string& name) const { return plan_.directory + "/tls/" + name; }
+
+  // A restore suspends users' certificates, and agents must connect meanwhile.
+  std::string zk_of_agents() const {
+    return options_.zk.empty() ? own_zk(in_tls("server.pem")) : options_.zk;
+  }
 
   // For those that write to the registry.
   std::string zk_to_write() const {
@@ -217,7 +222,7 @@ class Planner {
       share.port_last = static_cast<std::uint32_t>(share.port_first + ports_each - 1);
       plan_.shares.push_back(share);
       add("agent", share.id, ports_.agent + i,
-          {"agent", "--master=" + plan_.zk, "--work_dir=" + plan_.directory + "/" + share.id,
+          {"agent", "--master=" + zk_of_agents(), "--work_dir=" + plan_.directory + "/" + share.id,
            "--ip=127.0.0.1", fmt::format("--port={}", ports_.agent + i), "--hostname=127.0.0.1",
            // Its registry is this cluster's own: one that was founded anew is no stranger's.
            "--accept_new_lineage", "--attributes=name:" + share.id,

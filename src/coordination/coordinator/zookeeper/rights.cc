@@ -132,4 +132,16 @@ std::optional<std::vector<zkwire::Id>> rights_identities(const znode::Tree& tree
   return ids;
 }
 
+bool awaits_confirmation(const znode::Tree& tree, const std::string& rights,
+                         const ports::Peer& peer) {
+  if (rights.empty() || peer.certificate_subject.empty() || peer.has_node_certificate) {
+    return false;
+  }
+  access::Book book;
+  read_record(tree, rights, access::revoked_certificates_node, &book);
+  return access::why_unconfirmed(book, {.since_ms = std::int64_t{peer.certificate_issued_s} * 1000,
+                                        .certificate = peer.certificate_subject})
+      .has_value();
+}
+
 }  // namespace synod::coordinator

@@ -16,6 +16,7 @@
 #include "coordination/znode/tree.h"
 #include "platform/access/rights.h"
 #include "platform/base/instant.h"
+#include "platform/ports/stream.h"
 
 namespace synod::coordinator {
 
@@ -40,5 +41,9 @@ RightsLogin rights_login(const znode::Tree& tree, const std::string& rights, std
 std::optional<std::vector<zkwire::Id>> rights_identities(const znode::Tree& tree,
                                                          const std::string& rights,
                                                          const RightsLogin& login, WallTime now);
+
+// A user's certificate from before a restore, which no administrator has confirmed yet.
+bool awaits_confirmation(const znode::Tree& tree, const std::string& rights,
+                         const ports::Peer& peer);
 
 }  // namespace synod::coordinator
