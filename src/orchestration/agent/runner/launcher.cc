@@ -7,6 +7,7 @@
 #include "orchestration/agent/os/sweep.h"
 #include "orchestration/agent/runner/limits.h"
 #include "orchestration/agent/runner/sandboxes.h"
+#include "orchestration/agent/runner/volumes.h"
 #include "orchestration/containerizer/task_files.h"
 #include "orchestration/containerizer/userns/setup.h"
 #include "orchestration/mesos/v1.h"
@@ -21,6 +22,7 @@ namespace v1 = ::mesos::v1;
 // Never made here: where a disk is missing, an empty folder would look like lost data.
 Status show_volumes(ports::Disk& disk, const containerizer::Plan& plan) {
   for (const std::string& volume : plan.kept_volumes) {
+    SYNOD_TRY(take_seed(disk, volume));
     SYNOD_TRY_ASSIGN(const bool there, disk.exists(volume));
     if (!there) {
       return Error{ErrorCode::not_found, "the persistent volume does not exist: " + volume};

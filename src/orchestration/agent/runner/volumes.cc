@@ -53,19 +53,8 @@ Status set_aside(ports::Disk& disk, const std::string& path, const std::string& 
   return disk.sync_directory(path.substr(0, path.rfind('/')));
 }
 
-// A new volume of an app begins with the data that was restored for it, if there is any.
 Status make_volume(ports::Disk& disk, const std::string& path) {
-  const std::string parent = path.substr(0, path.rfind('/') + 1);
-  if (parent.ends_with(containerizer::app_volumes_directory) &&
-      disk.exists(parent).value_or(false) && !disk.exists(path).value_or(true)) {
-    SYNOD_TRY_ASSIGN(const auto names, disk.list(parent));
-    for (const std::string& name : names) {
-      if (containerizer::matches_seed(path.substr(parent.size()), name)) {
-        SYNOD_TRY(disk.rename(parent + name, path));
-        return disk.sync_directory(parent);
-      }
-    }
-  }
+  SYNOD_TRY(take_seed(disk, path));
   return disk.make_directories(path);
 }
 
@@ -95,6 +84,21 @@ Arranged arrange_files(ports::Disk& disk, const core::ArrangeVolumes& order,
 }
 
 }  // namespace
+
+Status take_seed(ports::Disk& disk, const std::string& path) {
+  const std::string parent = path.substr(0, path.rfind('/') + 1);
+  if (parent.ends_with(containerizer::app_volumes_directory) &&
+      disk.exists(parent).value_or(false) && !disk.exists(path).value_or(true)) {
+    SYNOD_TRY_ASSIGN(const auto names, disk.list(parent));
+    for (const std::string& name : names) {
+      if (containerizer::matches_seed(path.substr(parent.size()), name)) {
+        SYNOD_TRY(disk.rename(parent + name, path));
+        return disk.sync_directory(parent);
+      }
+    }
+  }
+  return {};
+}
 
 Volumes::Volumes(const LauncherPorts& ports, Removal& removal, Sandboxes& sandboxes,
                  std::string work_dir, Removed removed)

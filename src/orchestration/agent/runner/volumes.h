@@ -18,6 +18,9 @@
 
 namespace synod::agent {
 
+// A volume of an app that is new or missing gets the data that was restored for it, if any.
+Status take_seed(ports::Disk& disk, const std::string& path);
+
 class Volumes {
  public:
   using Removed = std::function<void(const std::vector<std::string>& volumes)>;
