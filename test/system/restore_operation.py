@@ -110,6 +110,21 @@ def they_expire_with_the_volumes(rig):
     eventually(lambda: (rig.synod('backups now', timeout=300), demand(set_aside() == before, 'they stay')), 60)
 
 
+def znodes_go_back_without_any_volume(rig):
+    """The volumes are missing, so the restore has only znodes and keys to set aside."""
+    write(rig, 'lone')
+    before = state_of(rig)
+    rig.synod('stop shop/db')
+    for node in rig.nodes:
+        node.shell(f'rm -rf {VOLUMES}')
+    printed = rig.synod('backups restore shop/db --all --yes', user='ann', timeout=200)
+    demand(state_of(rig) != before, 'nothing was restored')
+    undo(rig, printed)
+    has_state(rig, before)
+    rig.synod('start shop/db', user='ann', timeout=200)
+    have(rig, 'second', 'second')
+
+
 def only_the_lost_replica_goes_back(rig):
     """The node then returns with newer data, which the undo brings to the instance."""
     write(rig, 'fourth')
@@ -154,6 +169,7 @@ def test(rig, check):
     check('it outlives the node that reads it, and is undone', it_outlives_its_node_and_is_undone, rig, first)
     check('an interruption loses no znodes and keys', an_interruption_loses_no_znodes_and_keys, rig, first)
     check('they expire with the volumes', they_expire_with_the_volumes, rig)
+    check('znodes go back without any volume', znodes_go_back_without_any_volume, rig)
     check('only the lost replica goes back', only_the_lost_replica_goes_back, rig)
     check('a restored cluster goes on to its volumes', a_restored_cluster_goes_on_to_its_volumes, rig, repository)
 

@@ -366,7 +366,7 @@ Result<Operation> plan_undo(const Situation& situation, const Records& records,
     SYNOD_TRY(has_replaced ? add_undone_part(situation, restore, part, &undo) : Status());
     SYNOD_TRY(undo.restore.awaits_state ? suspend_users_of(situation, part, &undo) : Status());
   }
-  if (undo.parts.empty() && !restore.is_half_done) {
+  if (undo.parts.empty() && !restore.is_half_done && !undo.restore.awaits_state) {
     return Error{ErrorCode::busy, undo.notes.back().substr(undo.notes.back().find(' ') + 1)};
   }
   SYNOD_TRY(check_restarts(situation, undo));

@@ -33,8 +33,8 @@ bool can_go_back(const Part& part) { return part.is_kept || part.stays_behind; }
 
 std::int64_t expiry_of(const Operation& operation) {
   const Restore& restore = operation.restore;
-  if (restore.has_replaced &&
-      (operation.failure || std::ranges::any_of(operation.parts, can_go_back))) {
+  if (restore.has_replaced && (operation.failure || !restore.state_in.empty() ||
+                               std::ranges::any_of(operation.parts, can_go_back))) {
     return operation.ended_ms + restore.keep_ms;
   }
   return restore.is_staged() && operation.failure ? operation.ended_ms : 0;
