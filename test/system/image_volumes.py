@@ -133,6 +133,23 @@ def caches_and_runs_leave_nothing(rig):
     demand('_cache' not in (listed := rig.synod('volume ls')) and '_once' not in listed, listed)
 
 
+def interchangeable_instances_write_only_caches(rig):
+    def attempt(app):
+        rig.laptop.write('/srv/pool.json', json.dumps({'cpus': 0.05, 'mem': 64, **app}))
+        return rig.laptop.attempt('timeout 3 synod apply /srv/pool.json')
+    silent = {'unreachableStrategy': {'replaceAfterSeconds': 5}}
+    for setting in {'autoscale': {'max': 2, 'cpuPercent': 90}}, {'upgradeStrategy': {'canary': {'weight': [50]}}}, silent:
+        attempt(store('/shop/any', **setting))
+        explains(rig, 'shop/any', "the image's VOLUME /data would be lost")
+        rig.apply(store('/shop/any', labels={'storage.image_volumes': 'disposable'}, **setting))
+        write(rig, 'shop/any', 'one')
+        rig.synod('delete shop/any')
+    rig.synod('acl limit /shop host_paths+=/srv/any:own')
+    has(attempt(with_host_path('/shop/any', '/srv/any', **silent)).stderr, 'unless it has the label storage.shared')
+    rig.apply(with_host_path('/shop/any', '/srv/any', labels={'storage.shared': 'disposable'}, **silent))
+    rig.synod('delete shop/any')
+
+
 def a_late_mount_is_awaited(rig):
     mount = 'mount --bind /srv/platter /srv/disk'
     rig[2].shell(f'mkdir -p /srv/platter /srv/disk/db; {mount}')
@@ -182,8 +199,8 @@ def test(rig, check):
     push_images(rig)
     rig.up(control=1, workers=1)
     for part in (it_outlives_every_change, it_moves_with_its_app, it_is_removed_with_its_app, a_service_waits_for_it,
-                 a_pod_keeps_its_data, caches_and_runs_leave_nothing, a_late_mount_is_awaited,
-                 replicas_wait_for_their_host_paths, all_data_is_listed):
+                 a_pod_keeps_its_data, caches_and_runs_leave_nothing, interchangeable_instances_write_only_caches,
+                 a_late_mount_is_awaited, replicas_wait_for_their_host_paths, all_data_is_listed):
         check(part.__name__.replace('_', ' '), part, rig)
 
 

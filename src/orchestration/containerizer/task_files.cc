@@ -1,5 +1,7 @@
 #include "orchestration/containerizer/task_files.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -9,6 +11,7 @@
 #include "orchestration/containerizer/shell_word.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/translate/file_template.h"
+#include "platform/base/text/data_paths.h"
 
 namespace synod::containerizer {
 namespace {
@@ -191,10 +194,12 @@ Status add_anonymous_volumes(const Options& options, const json::Value& config,
                              Plan& plan) {
   Container& container = *plan.container;
   const bool keeps_declared = !labels.instance.empty() && !labels.disposes_of_image_volumes;
+  const bool rejects_declared =
+      !labels.interchangeable_by.empty() && !labels.disposes_of_image_volumes;
   std::set<std::string> declared;
   for (const auto& [path, ignored] : config["Volumes"].members()) {
     if (const auto relative = path_below("/", path);
-        relative && (container.is_docker || keeps_declared)) {
+        relative && (container.is_docker || keeps_declared || rejects_declared)) {
       declared.insert("/" + *relative);
     }
   }
@@ -212,6 +217,12 @@ Status add_anonymous_volumes(const Options& options, const json::Value& config,
   const std::size_t asked = container.anonymous_volumes.size();
   for (const std::string& path : declared) {
     if (!is_in_a_mount(container, path) && !is_of_the_agent(options, path)) {
+      if (rejects_declared) {
+        return Error{ErrorCode::invalid_argument,
+                     fmt::format("with {}, the data in the image's VOLUME {} would be lost. If it "
+                                 "is only a cache, add the label {}=disposable",
+                                 labels.interchangeable_by, path, text::image_volumes_label)};
+      }
       container.anonymous_volumes.emplace_back().target = path;
       if (!keeps_declared && !labels.disposes_of_image_volumes) {
         append("SYNOD_IMAGE_VOLUMES", ", ", path);

@@ -18,6 +18,7 @@ constexpr char volumes_instance_label[] = "synod.volumes.instance";
 constexpr char overlapping_instance_label[] = "synod.volumes.overlapping_instance";
 constexpr char holder_label[] = "synod.volumes.holder";
 constexpr char holder_instance_label[] = "synod.volumes.holder_instance";
+constexpr char interchangeable_label[] = "synod.volumes.interchangeable_by";
 constexpr char has_volumes_label[] = "synod.volumes.anonymous";
 constexpr char anonymous_mark[] = ".anonymous.";
 
@@ -88,6 +89,10 @@ void add_holder_labels(const std::string& app, const std::string& instance,
   add_label(holder_instance_label, instance, task->mutable_labels());
 }
 
+void add_interchangeable_label(const std::string& setting, ::mesos::v1::TaskInfo* task) {
+  add_label(interchangeable_label, setting, task->mutable_labels());
+}
+
 // The last one counts: the scheduler adds its own behind those of the app.
 VolumeLabels volume_labels_of(const ::mesos::v1::TaskInfo& task) {
   VolumeLabels labels;
@@ -99,6 +104,8 @@ VolumeLabels volume_labels_of(const ::mesos::v1::TaskInfo& task) {
       labels.holder = label.value();
     } else if (label.key() == text::image_volumes_label) {
       labels.disposes_of_image_volumes = label.value() == text::disposable_paths;
+    } else if (label.key() == interchangeable_label) {
+      labels.interchangeable_by = label.value();
     } else if (label.key() == volumes_instance_label || label.key() == overlapping_instance_label ||
                label.key() == holder_instance_label) {
       labels.may_overlap = label.key() == overlapping_instance_label;

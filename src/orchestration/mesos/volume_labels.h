@@ -25,6 +25,7 @@ struct VolumeLabels {
   // Its successor may start beside it, unless it reports that it has anonymous volumes.
   bool may_overlap = false;
   bool disposes_of_image_volumes = false;
+  std::string interchangeable_by;  // the setting that would lose its image's volumes: "autoscale"
 
   bool is_anonymous(const std::string& volume) const;
   // The name under which the instance's anonymous volume at that path of the container is kept.
@@ -42,6 +43,7 @@ void add_volume_labels(const std::string& app, const std::string& instance, bool
 // For an app outside projects. It keeps only the volumes of its image.
 void add_holder_labels(const std::string& app, const std::string& instance,
                        ::mesos::v1::TaskInfo* task);
+void add_interchangeable_label(const std::string& setting, ::mesos::v1::TaskInfo* task);
 VolumeLabels volume_labels_of(const ::mesos::v1::TaskInfo& task);
 
 // Says that the task has anonymous volumes. It is a label of the task's network, because masters

@@ -324,6 +324,8 @@ void fill_task(const core::App& app, const core::TaskLaunch& launch, const std::
   } else if (core::keeps_image_volumes(app)) {
     mesos::add_holder_labels("/" + app.name, core::as_word(core::holder_of(app, launch.index).name),
                              task);
+  } else if (const char* setting = core::interchangeable_by(app)) {
+    mesos::add_interchangeable_label(setting, task);
   }
   for (const std::string& name : launch.existing) {
     add_labels({{text::existing_data_label, name}}, task->mutable_labels());

@@ -10,6 +10,7 @@
 #include "orchestration/services/names_feed.h"
 #include "orchestration/services/spec/pods.h"
 #include "platform/base/nearest.h"
+#include "platform/base/text/data_paths.h"
 #include "platform/base/text/strings.h"
 
 namespace synod::services {
@@ -80,9 +81,15 @@ Faults ineffective_settings(const core::App& app) {
                       "needs the label backup.restore-command, because the files are copied while "
                       "the app writes them. If they need nothing after a restore, set it to true"});
   }
-  if (app.autoscale && core::writes_to(app, volumes::Kind::directory)) {
+  const auto shared = app.labels.find(text::shared_paths_label);
+  const auto is_data = [](const volumes::Claim& one) {
+    return one.writes && one.name.starts_with('/') && text::may_hold_data(one.name);
+  };
+  if ((app.autoscale || app.replaces_silent_after != Duration()) &&
+      (shared == app.labels.end() || !text::may_leave_paths(shared->second)) &&
+      std::ranges::any_of(app.claims, is_data)) {
     faults.push_back(
-        {"/autoscale",
+        {app.autoscale ? "/autoscale" : "/unreachableStrategy/replaceAfterSeconds",
          "cannot be set for an app that writes to a host path, unless it has the label "
          "storage.shared"});
   }

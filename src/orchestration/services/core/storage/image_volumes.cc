@@ -18,14 +18,6 @@ bool disposes_of_image_volumes(const App& app) {
   return label != app.labels.end() && label->second == text::disposable_paths;
 }
 
-// The setting by which any instance may be replaced by an empty one; nullptr: none.
-const char* interchangeable_by(const App& app) {
-  return !app.canary.empty()                       ? "a canary"
-         : app.autoscale                           ? "autoscale"
-         : app.replaces_silent_after != Duration() ? "replaceAfterSeconds"
-                                                   : nullptr;
-}
-
 // A pin or a replicated volume already decides where it runs.
 bool may_be_tied(const Core& core, const App& app) {
   return keeps_image_volumes(app) && !app.labels.contains(pin_label) &&
@@ -49,6 +41,13 @@ void settle_at_image_volume(const Core& core, const App& app, Instance& instance
 }
 
 }  // namespace
+
+const char* interchangeable_by(const App& app) {
+  return !app.canary.empty()                       ? "a canary"
+         : app.autoscale                           ? "autoscale"
+         : app.replaces_silent_after != Duration() ? "replaceAfterSeconds"
+                                                   : nullptr;
+}
 
 Keeps declared_keeps(const App& app) {
   using volumes::Kind;

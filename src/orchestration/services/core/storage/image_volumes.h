@@ -9,6 +9,8 @@
 
 namespace synod::services::core {
 
+// The setting by which any instance may be replaced by an empty one; nullptr: none.
+const char* interchangeable_by(const App& app);
 // By its definition alone.
 Keeps declared_keeps(const App& app);
 
