@@ -138,7 +138,8 @@ def interchangeable_instances_write_only_caches(rig):
         rig.laptop.write('/srv/pool.json', json.dumps({'cpus': 0.05, 'mem': 64, **app}))
         return rig.laptop.attempt('timeout 3 synod apply /srv/pool.json')
     silent = {'unreachableStrategy': {'replaceAfterSeconds': 5}}
-    for setting in {'autoscale': {'max': 2, 'cpuPercent': 90}}, {'upgradeStrategy': {'canary': {'weight': [50]}}}, silent:
+    canary = {'upgradeStrategy': {'canary': {'weight': [50]}}}
+    for setting in {'autoscale': {'max': 2, 'cpuPercent': 90}}, canary, silent:
         attempt(store('/shop/any', **setting))
         explains(rig, 'shop/any', "the image's VOLUME /data would be lost")
         rig.apply(store('/shop/any', labels={'storage.image_volumes': 'disposable'}, **setting))
