@@ -63,6 +63,12 @@ std::vector<DefaultChange> changes_for_app(const json::Value& app) {
          (read->instances > 1 && read->keeps == services::core::Keeps::volumes))) {
       add(fmt::format("it will no longer fail over to a node without its {}. {}", claim.name,
                       label_advice));
+      if (read->instances == 0) {
+        add(
+            fmt::format("it is stopped, and the cluster may not know which node has its {}. Start "
+                        "it before the upgrade, or constrain it to that node",
+                        claim.name));
+      }
     }
     if (claim.kind == volumes::Kind::directory && claim.writes &&
         !read->labels.contains("backup.mode")) {
@@ -78,6 +84,13 @@ std::vector<DefaultChange> changes_for_app(const json::Value& app) {
     add("with userns=yes it will run as its image's USER, if that is not root. It then loses the "
         "files outside its volumes, needs :own on host paths that it writes, and cannot read other "
         "users' private files. To avoid that, set `user` to the namespace's user");
+  }
+  if ((!read->canary.empty() || read->autoscale || read->replaces_silent_after != Duration()) &&
+      !app["container"]["docker"]["image"].as_string().empty() &&
+      !read->labels.contains(text::image_volumes_label)) {
+    add("with a canary, autoscale or replaceAfterSeconds, its next task will not start if its "
+        "image "
+        "has a VOLUME. If that is only a cache, add the label storage.image_volumes=disposable");
   }
   if (read->autoscale && read->autoscale->memory_percent != 0) {
     add("memoryPercent will count shared pages once, so it may scale later");

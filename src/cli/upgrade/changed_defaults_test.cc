@@ -35,6 +35,13 @@ TEST(ChangedDefaults, NameTheAppsThatWillBehaveDifferentlyAndNoOthers) {
               ElementsAre(HasSubstr("its image's USER")));
   EXPECT_THAT(texts_for_app(scales), ElementsAre(HasSubstr("memoryPercent")));
   EXPECT_THAT(texts_for_app(mounts("RW") + scales), testing::Contains(HasSubstr("cannot be set")));
+  EXPECT_THAT(texts_for_app(mounts("RW") + R"(,"instances":0)"),
+              testing::Contains(HasSubstr("which node has its /srv/db")));
+  EXPECT_THAT(texts_for_app(mounts("RO") + scales),
+              ElementsAre(HasSubstr("its next task will not start"), HasSubstr("memoryPercent")));
+  EXPECT_THAT(
+      texts_for_app(mounts("RO") + scales + R"(,"labels":{"storage.image_volumes":"disposable"})"),
+      ElementsAre(HasSubstr("memoryPercent")));
   EXPECT_THAT(texts_for_app(R"(,"labels":{"discovery.caller":"/pay"})"),
               ElementsAre(HasSubstr("discovery.caller")));
 }
