@@ -1,4 +1,4 @@
-# Folders that no benchmark spends time in are compiled without optimization (decision 2800): commands, and what runs
+# Folders that no benchmark spends time in are compiled without optimization (docs/decisions/platform.md): commands, and what runs
 # once for an operator's request or waits for other programs.
 set(SYNOD_COLD_TARGETS
   "cli|cli_.*" "server_.*" "controllers_.*" "operations|operations_.*" compose dockerapi jvm

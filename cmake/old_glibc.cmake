@@ -1,4 +1,4 @@
-# After the folders. What is shipped loads with glibc 2.34 (decision 2710). Sanitizers intercept glibc's own functions.
+# After the folders. What is shipped loads with glibc 2.34 (docs/decisions/platform.md). Sanitizers intercept glibc's own functions.
 if(TARGET synod AND NOT SYNOD_SANITIZE)
   add_library(synod_old_glibc OBJECT cmake/old_glibc.cc)
   set_target_properties(synod_old_glibc PROPERTIES POSITION_INDEPENDENT_CODE ON)

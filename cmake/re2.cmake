@@ -1,4 +1,4 @@
-# synod_link_re2(TARGET): RE2 goes into the program, as C++ libraries do (decision 0180), with the parts of Abseil that
+# synod_link_re2(TARGET): RE2 goes into the program, as C++ libraries do (docs/decisions/platform.md), with the parts of Abseil that
 # newer releases of it need.
 function(synod_link_re2 target)
   find_package(PkgConfig REQUIRED)

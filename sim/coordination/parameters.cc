@@ -306,7 +306,7 @@ void aim_elders(Prng& prng, Parameters& p) {
 }
 
 // Upgraded one by one, or each there and back as it happens. Members change only on the way
-// forwards: behind the first change there is no way back (decision 0142).
+// forwards: behind the first change there is no way back (docs/decisions/consensus.md).
 void draw_releases(Prng& prng, Parameters& p) {
   const int servers = p.servers + p.observers + p.spares;
   const bool forwards = p.spares != 0 || prng.chance(1, 2);

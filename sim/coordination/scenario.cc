@@ -24,7 +24,7 @@ constexpr Duration ready_max = Duration::seconds(30);
 // After the last fault: elections, stale connections, sessions that end, then all is well again.
 constexpr Duration recovery_max = Duration::seconds(40);
 // Where disks forget or rot, one server may wait for another that cannot answer: so long, and then
-// it goes on (decision 0132).
+// it goes on (docs/decisions/consensus.md).
 constexpr Duration doubt_max = Duration::seconds(60);
 // A partial partition: after this long whoever is in the midst serves, and goes on to.
 constexpr Duration partial_bound = Duration::seconds(6);

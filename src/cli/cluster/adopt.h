@@ -1,7 +1,7 @@
 // What `synod ensemble adopt` asks of the coordinators, and what `synod up` and `synod leave` must
 // know of an adopted cluster.
 //
-// Source   docs/decisions/1560-coordinators-observe-an-adopted-ensemble.md.
+// Source   docs/decisions/scheduler.md.
 // Threads  The main thread only.
 #pragma once
 

@@ -1,6 +1,7 @@
 // How `synod join --coordinator` gets a server number and then a vote. Each step is a
 // reconfiguration that is conditional on the membership it was planned from, so that any number of
-// machines can join at once, and a join that was interrupted can be repeated (decision 1721).
+// machines can join at once, and a join that was interrupted can be repeated
+// (docs/decisions/consensus.md).
 #pragma once
 
 #include <cstdint>

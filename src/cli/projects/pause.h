@@ -1,7 +1,7 @@
 // Keeps services from writing while `up` copies their files. If this process dies, the app
 // scheduler ends the pause.
 //
-// Source  docs/decisions/3821-portable-projects.md.
+// Source  docs/decisions/compose.md.
 #pragma once
 
 #include "cli/projects/operation.h"

@@ -1,7 +1,7 @@
 // The files of a portable project on their way to the cluster.
 //
 // Invariant  Local files replace a volume that a container has changed only by --overwrite.
-// Source     docs/decisions/3821-portable-projects.md.
+// Source     docs/decisions/compose.md.
 #pragma once
 
 #include <map>

@@ -1,7 +1,7 @@
 // `synod cluster self-test`, which package/upgrade-node runs: a real task on this node. With `--as`
 // the command is that task.
 //
-// Source  docs/decisions/3741-an-upgraded-node-tests-itself.md.
+// Source  docs/decisions/nodes.md.
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
 // How a user who has logged in reaches the coordinators of a secure cluster: like a task, with a
-// ticket from a master in place of the task's identity (decision 3621).
+// ticket from a master in place of the task's identity (docs/decisions/client-apis.md).
 #pragma once
 
 #include <memory>

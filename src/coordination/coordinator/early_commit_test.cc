@@ -1,4 +1,4 @@
-// Early commit notices between whole servers that are far apart (decision 2520).
+// Early commit notices between whole servers that are far apart (docs/decisions/consensus.md).
 #include "coordination/coordinator/restarted_ensemble_test.h"
 #include "sim/network.h"
 

@@ -4,7 +4,7 @@
 // task's from then on (messages/task_peer.h). Any other client is a ZooKeeper client that must
 // present a token after its session has begun. Anybody can try that, so its rate is limited.
 //
-// Source   docs/decisions/3340-tasks-reach-the-coordinators.md.
+// Source   docs/decisions/client-apis.md.
 // Threads  Confined to the Lane of its Edge.
 #pragma once
 

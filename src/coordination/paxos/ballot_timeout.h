@@ -4,7 +4,8 @@
 // tail of the log that the next ballot sends again. So each ballot gets as long as the failed ones
 // before it took together, which doubles the timeout; ballots that collide and end at once add
 // nothing. The flushes of an election are allowed for from the start, at the local disk's speed.
-// Once a slot is chosen, a silent leader is detected after election_timeout again (decision 1720).
+// Once a slot is chosen, a silent leader is detected after election_timeout again
+// (docs/decisions/consensus.md).
 #pragma once
 
 #include <optional>

@@ -1,4 +1,4 @@
-// A follower's side of early commit notices (decision 2520).
+// A follower's side of early commit notices (docs/decisions/consensus.md).
 //
 // Where the leader and one follower are a quorum, a slot is chosen as soon as both have it on disk.
 // The leader says when its copy is durable (EarlyCommit), and the follower delivers when its own

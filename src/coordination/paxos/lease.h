@@ -2,7 +2,7 @@
 //
 // A leader that asks for a lease with its heartbeat and is granted it by a quorum answers reads
 // without a round: until the lease ends nobody else can have been elected. Off unless
-// Options::lease says how long (decision 0141).
+// Options::lease says how long (docs/decisions/consensus.md).
 //
 // Source      Gray and Cheriton, "Leases" (SOSP 1989); Chandra, Griesemer and Redstone, "Paxos Made
 //             Live" (PODC 2007), section 5.2, master leases.

@@ -94,7 +94,8 @@ struct Accepted {
   Ballot ballot;
   Slot last;
   Incarnation incarnation;
-  Slot digest_slot;  // unused, as digest is: servers tell each other their digests (decision 0170)
+  Slot digest_slot;  // unused, as digest is: servers tell each other their digests
+                     // (docs/decisions/consensus.md)
   std::uint64_t digest = 0;
 };
 // I lack what comes before what you sent: go on after `last`.

@@ -49,7 +49,7 @@ struct Options {
   Duration lease;
 
   // Where logs are in doubt all voters are asked; one that was silent for so long is not waited for
-  // any longer, although it alone may have what another one has lost (decision 0132).
+  // any longer, although it alone may have what another one has lost (docs/decisions/consensus.md).
   Duration doubt_patience = Duration::seconds(60);
 
   std::size_t slots_in_flight_max = limits::slots_in_flight_max;

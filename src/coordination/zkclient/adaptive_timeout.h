@@ -1,5 +1,5 @@
-// The session timeout that a long-lived client asks for (decision 2900): the configured one while
-// everything is fast, a longer one while its own process or the servers are slow.
+// The session timeout that a long-lived client asks for (docs/decisions/master.md): the configured
+// one while everything is fast, a longer one while its own process or the servers are slow.
 //
 // It grows fourfold after delays of a third of it, and halves after each calm period. One delay
 // that the session survives changes nothing: every failover of a server causes one.

@@ -1,6 +1,6 @@
 // Synod's form of `mntr` that leaves the connection open, and so saves a TLS handshake.
 //
-// Source  docs/decisions/3700-kept-connections.md.
+// Source  docs/decisions/platform.md.
 #pragma once
 
 #include <string_view>

@@ -4,7 +4,7 @@
 // The node's certificate is never presented on them, so no fault here can lend it to a task.
 // Clients know one address, so the relay ends their connections to a coordinator that has failed.
 //
-// Source   docs/decisions/3340-tasks-reach-the-coordinators.md.
+// Source   docs/decisions/client-apis.md.
 // Threads  Confined to its Lane.
 #pragma once
 

@@ -1,6 +1,6 @@
 // The allow lists of a route, apart from its backends.
 //
-// Source  docs/decisions/4020-allow-lists-come-first.md.
+// Source  docs/decisions/scheduler.md.
 #pragma once
 
 #include <string>

@@ -4,7 +4,7 @@
 // begins with that group, unless the project has a volume from 0.5.0, which knew only the first
 // form.
 //
-// Source  docs/decisions/1710-volumes-of-compose-projects.md.
+// Source  docs/decisions/compose.md.
 #pragma once
 
 #include <cstdint>

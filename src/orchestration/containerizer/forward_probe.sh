@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # Tests with real connections whether the machine's firewall forwards containers' packets, and keeps the result in the
-# chain `probed` of the table `synod`. Callers hold the lock on the network namespace. See decision 3300.
+# chain `probed` of the table `synod`. Callers hold the lock on the network namespace. See docs/decisions/network.md.
 
 # Prints the tables of others that filter forwarded packets. That of iptables the agent opens by itself.
 forward_tables() {

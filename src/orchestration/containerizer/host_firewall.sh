@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # What all bridged containers of a machine share: forwarding, one nftables table, and openings in the machine's own
-# firewall. Callers hold the lock on the network namespace. See decision 2940.
+# firewall. Callers hold the lock on the network namespace. See docs/decisions/network.md.
 
 interfaces=/proc/sys/net/ipv4/conf
 

@@ -4,7 +4,7 @@
 // kernel takes both away with the container's last process, and refuses a second route to an
 // address, so that nobody keeps books. Beside them there is one table of rules for all.
 //
-// Source  docs/decisions/0541; ip(8), nft(8).
+// Source  docs/decisions/network.md; ip(8), nft(8).
 // Purity  Texts of shell scripts, which others run as root.
 #pragma once
 

@@ -4,7 +4,7 @@
 // take it later. DNAT rules lead IPv4 clients past these sockets. The forwarders carry the rest:
 // loopback, IPv6, and everything where the rules cannot be installed.
 //
-// Source   docs/decisions/2541.
+// Source   docs/decisions/network.md.
 // Threads  Confined to its Lane.
 #pragma once
 

@@ -1,7 +1,7 @@
 // A task with a lease runs only while a master answers its agent. The agent passes each renewal on
 // by a MESSAGE to our executor. Both stop the task when the lease expires, so either may hang.
 //
-// Source   docs/decisions/3240-leases-are-counted-by-the-master.md.
+// Source   docs/decisions/scheduler.md.
 // Threads  plain functions.
 #pragma once
 

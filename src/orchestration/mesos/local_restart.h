@@ -1,6 +1,6 @@
 // Restarts of a task by its executor while no master can be reached.
 //
-// Source   docs/decisions/3742-restarts-without-a-master.md.
+// Source   docs/decisions/agent.md.
 // Threads  plain functions.
 #pragma once
 

@@ -1,6 +1,6 @@
 // Labels by which a task tells its agent whose volumes it mounts.
 //
-// Source   docs/decisions/1710-volumes-of-compose-projects.md.
+// Source   docs/decisions/compose.md.
 // Threads  plain functions.
 #pragma once
 

@@ -1,7 +1,7 @@
 // A request that uses a feature waits until every node has the release that brought it. An earlier
 // one would ignore the feature, or drop it from the record when it leads.
 //
-// Source   docs/decisions/3301.
+// Source   docs/decisions/nodes.md.
 // Threads  Confined to the leading app scheduler's Lane.
 #pragma once
 

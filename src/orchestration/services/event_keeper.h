@@ -1,7 +1,7 @@
 // Stores the leader's events, a few seconds after they happen, and loads those of earlier leaders.
 // It also notes when a condition begins. Nothing else waits for it.
 //
-// Source   docs/decisions/3743-stored-events.md.
+// Source   docs/decisions/scheduler.md.
 // Threads  Confined to its Lane.
 // Memory   Borrows the store and the notes.
 #pragma once

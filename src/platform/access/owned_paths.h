@@ -1,6 +1,6 @@
 // Entries of the limit `host_paths` whose files are handed over to the namespace's users.
 //
-// Source  docs/decisions/3641-owned-host-paths.md.
+// Source  docs/decisions/agent.md.
 // Purity  Functions of their arguments.
 #pragma once
 

@@ -7,7 +7,7 @@
 // kernel probes these, and one is used only if its peer has answered within that timeout. So a
 // request that cannot be repeated is not sent to a machine that lost power earlier.
 //
-// Source   docs/decisions/3700-kept-connections.md.
+// Source   docs/decisions/platform.md.
 // Threads  the Client's Lane.
 #pragma once
 

@@ -5,7 +5,7 @@
 // has a second listener for each port. The listeners on the machine itself reserve the ports, and
 // serve whoever the rules leave to them.
 //
-// Source   docs/decisions/3321.
+// Source   docs/decisions/network.md.
 // Threads  Confined to its Lane.
 #pragma once
 

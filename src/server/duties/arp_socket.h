@@ -1,6 +1,6 @@
 // ARP about one IPv4 address on one interface.
 //
-// Source  RFC 5227, packet(7); docs/decisions/3602-the-majority-claims-the-address.md.
+// Source  RFC 5227, packet(7); docs/decisions/network.md.
 #pragma once
 
 #include <netinet/in.h>

@@ -1,6 +1,6 @@
 // Enables the units of the ingress and of its address. They then need neither agent nor quorum.
 //
-// Source  docs/decisions/3260-one-address.md.
+// Source  docs/decisions/network.md.
 #pragma once
 
 #include <memory>

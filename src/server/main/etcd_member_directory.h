@@ -1,5 +1,6 @@
 // DATA_DIR/member of `synod etcd`. etcd keeps everything there, so its runbooks remove that
-// directory to empty a member, and replace it to restore a snapshot (decision 2923).
+// directory to empty a member, and replace it to restore a snapshot
+// (docs/decisions/client-apis.md).
 //
 //   follow_member_directory(...);   // before anything else reads the data directory
 //   mark_member_directory(...);     // then write etcd.zoo.cfg with member_directory_line

@@ -1,7 +1,7 @@
 // Keeps the coordinators of an ensemble that `synod cluster recover` has replaced from serving.
 // A majority of them would otherwise be a second cluster with the same apps.
 //
-// Source  docs/decisions/2830-recovery-fence.md.
+// Source  docs/decisions/nodes.md.
 #pragma once
 
 #include <memory>

@@ -1,7 +1,7 @@
 // While no master accepts a node, its agent finds out why: it renews an expired certificate, and
 // stops a node that was removed. Silence and refusals stop nothing.
 //
-// Source   docs/decisions/3120-a-node-learns-its-standing.md.
+// Source   docs/decisions/nodes.md.
 // Threads  Confined to its Lane, which may block on the disk.
 #pragma once
 

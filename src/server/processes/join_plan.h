@@ -48,7 +48,8 @@ struct JoinPlan {
   std::string zoo_config;    // the content to be written; empty: none, or it is there
   std::string server_line;   // this machine's, for a reconfig
   std::uint32_t number = 0;  // in that line
-  // An observer's line that holds the number until the server has caught up (decision 1721).
+  // An observer's line that holds the number until the server has caught up
+  // (docs/decisions/consensus.md).
   std::string reservation;
   bool is_reserved = false;  // that line is there already
   bool is_member = false;    // its own line is there already

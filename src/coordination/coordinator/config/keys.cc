@@ -113,8 +113,7 @@ constexpr KeyGroup other_groups[] = {
      "snapshot.trust.empty forceSync fsync.warningthresholdms flushDelay maxWriteQueuePollTime "
      "maxBatchSize digest.enabled closeSessionTxn.enabled serializeLastProcessedZxid.enabled "
      "db.autocreate"},
-    {KeyFate::without_effect,
-     "queues are bounded in bytes, and the heaviest clients are throttled (decision 0150)",
+    {KeyFate::without_effect, "queues are bounded in bytes, and the heaviest clients are throttled",
      "request_throttle_max_requests request_throttle_stall_time request_throttle_drop_stale "
      "request_throttler.shutdownTimeout request_stale_connection_check "
      "request_stale_latency_check throttled_op_wait_time largeRequestMaxBytes "

@@ -1,4 +1,5 @@
-// A change of one member through etcd's API, on top of reconfiguration (decision 1810).
+// A change of one member through etcd's API, on top of reconfiguration
+// (docs/decisions/consensus.md).
 //
 // It travels as a Reconfigure without a sequence, and names the version of the members that it was
 // made for: it takes effect at most once, and never after another change.

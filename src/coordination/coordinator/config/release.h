@@ -2,7 +2,8 @@
 //
 // Servers of different releases run side by side while they are replaced one by one, forwards or
 // back. Each says in its hello which rules it knows, and rules that a member does not know are not
-// used (decision 0142). What was written by rules unknown here is refused, never guessed at.
+// used (docs/decisions/consensus.md). What was written by rules unknown here is refused, never
+// guessed at.
 #pragma once
 
 #include <cstdint>

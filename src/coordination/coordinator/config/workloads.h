@@ -1,6 +1,6 @@
 // The scheme `workload` of enforce.auth.schemes: a task's identity token admits its bearer.
 //
-// Source  docs/decisions/3340-tasks-reach-the-coordinators.md.
+// Source  docs/decisions/client-apis.md.
 #pragma once
 
 #include "coordination/coordinator/config/client_auth.h"

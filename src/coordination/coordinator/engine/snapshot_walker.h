@@ -13,7 +13,7 @@
 // `every`, doubled until it is a sixteenth of the znodes. A slot may hold hundreds of writes, and
 // it is writes that a restart has to replay; but not so often that a large state is written all the
 // time. Few writes of large nodes fill a disk, too: so one is due when so many bytes have come
-// since the last slot at which any was due (0161). Each server takes one more when a load has
+// since the last slot at which any was due. Each server takes one more when a load has
 // ended, for then it disturbs nobody; what falls due within half an interval behind any of them is
 // left out.
 //

@@ -1,6 +1,6 @@
 // What one edge lets a namespace use of the keyspace, and how the whole is kept below its quota.
 //
-// Source   docs/decisions/3620-namespace-quotas-at-the-edge.md.
+// Source   docs/decisions/client-apis.md.
 // Threads  Confined to the edge's Lane.
 #pragma once
 

@@ -1,4 +1,4 @@
-// One Lane's part of the coordinator's memory for unsent responses (decision 2922).
+// One Lane's part of the coordinator's memory for unsent responses (docs/decisions/client-apis.md).
 //
 // It counts, by connection, encoded responses and the lists of records that will become responses.
 //

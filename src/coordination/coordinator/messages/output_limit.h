@@ -1,4 +1,5 @@
-// The one budget for the unsent responses of a coordinator, in both protocols (decision 2922).
+// The one budget for the unsent responses of a coordinator, in both protocols
+// (docs/decisions/client-apis.md).
 //
 // Purity  A function of its arguments.
 #pragma once

@@ -2,9 +2,10 @@
 // makes room is served.
 //
 // An edge decides, before the log: what it refuses goes into the log as a FailWrite in its place,
-// so every replica decides the same and pipelined requests keep their order (decision 0151).
+// so every replica decides the same and pipelined requests keep their order
+// (docs/decisions/client-apis.md).
 //
-// The records of a Synod cluster may pass the limit by a reserve (decision 2921).
+// The records of a Synod cluster may pass the limit by a reserve (docs/decisions/client-apis.md).
 //
 // Purity  Functions of their arguments.
 #pragma once

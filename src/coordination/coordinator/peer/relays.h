@@ -17,7 +17,7 @@
 //                number is drawn anew each time, and the target takes frames of the newest that was
 //                opened only.
 //             Y2 a direct connection ends the path of its direction, on both sides.
-// Source      docs/formats/peer.md, types 67 to 70; docs/decisions/0145.
+// Source      docs/formats/peer.md, types 67 to 70; docs/decisions/consensus.md.
 // Threads     Confined to the engine's Lane.
 // Memory      A path for each pair of servers at most; nothing is queued here.
 #pragma once

@@ -3,7 +3,7 @@
 // A namespace's own quota binds every client. The default binds only tasks: other clients keep
 // trees that belong to no team, such as Kubernetes' /registry.
 //
-// Source   docs/decisions/3620-namespace-quotas-at-the-edge.md.
+// Source   docs/decisions/client-apis.md.
 // Threads  Each edge has a copy of its own.
 #pragma once
 

@@ -1,5 +1,6 @@
 // The numbered instances of an app: 2.db.shop.synod. With a stable identity each number has a
-// standby address, to which its name resolves while no instance runs under it (decision 2942).
+// standby address, to which its name resolves while no instance runs under it
+// (docs/decisions/network.md).
 //
 // Purity  Pure.
 #pragma once

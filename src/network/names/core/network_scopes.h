@@ -4,7 +4,7 @@
 //
 // The name then means no project outside that group, also while the one inside is down.
 //
-// Source  docs/decisions/3400-a-network-is-resolved-once.md.
+// Source  docs/decisions/compose.md.
 // Purity  Functions of their arguments.
 #pragma once
 

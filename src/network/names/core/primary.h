@@ -1,5 +1,5 @@
 // Apps with a primary check: at most one instance is `healthy`, and the row APP/replicas has those
-// that are `replica` (decision 3241).
+// that are `replica` (docs/decisions/scheduler.md).
 //
 // Purity  Pure.
 #pragma once

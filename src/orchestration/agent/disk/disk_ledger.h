@@ -3,7 +3,7 @@
 // A namespace may take no more than it leaves. What it held before does not count, so a large
 // database is not stopped for a small neighbor that runs away. Amounts are bytes or inodes.
 //
-// Source  docs/decisions/3940-shares-of-disks-and-tables.md, 4000-fast-writers.md.
+// Source  docs/decisions/agent.md.
 // Purity  Same calls, same answers.
 #pragma once
 

@@ -1,7 +1,7 @@
 // download/ of a pull: an OCI layout with the registry's own bytes. skopeo skips a blob that is
 // there, so the blobs of all stored images get empty stand-ins before the manifest is known.
 //
-// Source   docs/decisions/2810-one-request-for-a-manifest.md.
+// Source   docs/decisions/agent.md.
 // Threads  The journal Lane's business.
 #pragma once
 

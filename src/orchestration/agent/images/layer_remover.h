@@ -1,6 +1,6 @@
 // Removes the files that the containers of deleted apps have written, once these have stopped.
 //
-// Source   docs/decisions/3160-what-a-compose-container-owns.md.
+// Source   docs/decisions/compose.md.
 // Threads  Confined to the main Lane.
 #pragma once
 

@@ -1,7 +1,7 @@
 // Images that travel between nodes, as objects of the content store, while their registry is down.
 // A key is a namespace and the hash of an image's name.
 //
-// Source   docs/decisions/3920-images-from-other-nodes.md; docs/formats/content.md.
+// Source   docs/decisions/agent.md; docs/formats/content.md.
 // Threads  Confined to the main Lane, its files to the journal Lane.
 // Memory   One chunk; one image is packed at a time.
 #pragma once

@@ -1,6 +1,6 @@
 // Deleting a named volume on behalf of a Compose project, which must own it.
 //
-// Source  docs/decisions/1710-volumes-of-compose-projects.md.
+// Source  docs/decisions/compose.md.
 #pragma once
 
 #include <string>

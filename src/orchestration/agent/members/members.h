@@ -1,7 +1,7 @@
 // Keeps the members of managed ensembles running on this machine, from its own disk and without any
 // master: as a kubelet keeps static pods. Only an order of the app scheduler ends one.
 //
-// Source   docs/formats/ensembles.md, docs/decisions/1480-members-run-beside-their-tasks.md.
+// Source   docs/formats/ensembles.md, docs/decisions/scheduler.md.
 // Threads  Confined to the main Lane. It writes a few small files there, when a member starts.
 #pragma once
 

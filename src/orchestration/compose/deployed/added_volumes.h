@@ -1,7 +1,7 @@
 // Where a deployed service runs once it mounts another named volume. A service that has had none
 // follows the volume, with its anonymous ones. Named volumes move only by `synod volume move`.
 //
-// Source  docs/decisions/3500-a-container-follows-a-shared-volume.md.
+// Source  docs/decisions/compose.md.
 #pragma once
 
 #include <cstdint>

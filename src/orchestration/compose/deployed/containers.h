@@ -1,7 +1,7 @@
 // What makes a service's containers the same ones, with the same files, from one version of its
 // app to the next.
 //
-// Source  docs/decisions/3160-what-a-compose-container-owns.md.
+// Source  docs/decisions/compose.md.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // Keeps services with the data in their bind mounts.
 //
-// Source  docs/decisions/3640-a-service-stays-with-its-directories.md.
+// Source  docs/decisions/volumes.md.
 #pragma once
 
 #include <string>

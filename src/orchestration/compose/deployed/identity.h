@@ -1,6 +1,6 @@
 // What a cluster decides about a project: its group, and whether it is a stack.
 //
-// Source  docs/decisions/2961-compose-projects-keep-their-data.md.
+// Source  docs/decisions/compose.md.
 #pragma once
 
 #include <string>

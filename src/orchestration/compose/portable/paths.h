@@ -2,7 +2,7 @@
 // and writable ones are named volumes.
 //
 // Invariant  A path that has become a volume stays that volume, whatever mounts are added.
-// Source     docs/decisions/3821-portable-projects.md.
+// Source     docs/decisions/compose.md.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // The host's IDs for a team's user namespaces. Files in volumes have them, so they are a format.
 //
-// Source  docs/decisions/2820-user-namespaces.md.
+// Source  docs/decisions/agent.md.
 // Purity  Functions of their arguments.
 #pragma once
 

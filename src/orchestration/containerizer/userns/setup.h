@@ -1,6 +1,6 @@
 // What changes in the plan of a container that runs in a user namespace.
 //
-// Source  docs/decisions/2820-user-namespaces.md.
+// Source  docs/decisions/agent.md.
 // Purity  Functions of their arguments.
 #pragma once
 

@@ -1,6 +1,6 @@
 // Finds an image on another node for a task whose registry is down.
 //
-// Source   docs/decisions/3920-images-from-other-nodes.md.
+// Source   docs/decisions/agent.md.
 // Threads  Confined to its Lane.
 // Cost     One request a second to each agent whose container is slow to start, up to a limit.
 #pragma once

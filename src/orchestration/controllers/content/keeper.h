@@ -1,7 +1,7 @@
 // Keeps the objects of the content store where they are needed. All data passes through the
 // leading app scheduler and master, because a firewall may keep agents from reaching each other.
 //
-// Source   docs/decisions/3820-the-content-store.md.
+// Source   docs/decisions/agent.md.
 // Threads  Confined to its Lane.
 // Memory   One chunk for each copy or upload under way. Idle in a cluster without content.
 #pragma once

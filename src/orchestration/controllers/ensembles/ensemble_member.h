@@ -1,7 +1,7 @@
 // What a member of a managed ensemble is to the rest: an app that holds its resources, and an order
 // to its agent.
 //
-// Source   docs/decisions/1480-members-run-beside-their-tasks.md.
+// Source   docs/decisions/scheduler.md.
 // Threads  plain functions.
 #pragma once
 

@@ -1,7 +1,7 @@
 // The leading master asks each node in turn to probe the others. It calls them, and not they it, so
 // it also learns that nobody reaches itself.
 //
-// Source   docs/decisions/3141-measured-health.md.
+// Source   docs/decisions/nodes.md.
 // Threads  Confined to the Lane of the master's HTTP server.
 #pragma once
 

@@ -33,7 +33,8 @@ std::int64_t members_version_in(std::string_view text) {
   return version;
 }
 
-// As `synod join` writes it; an observer's election port marks a reservation (decision 1721).
+// As `synod join` writes it; an observer's election port marks a reservation
+// (docs/decisions/consensus.md).
 std::string line_of(const Server& server) {
   const auto at = [&server](std::uint16_t port) {
     return ports::to_string(ports::HostPort{server.host, port});

@@ -1,7 +1,7 @@
 // Keeps the records of replicated volumes. It takes no lock, because a failover must wait for no
 // operation. It sleeps while no app needs it.
 //
-// Source   docs/decisions/3860-replicated-volumes.md.
+// Source   docs/decisions/replicated-volumes.md.
 // Threads  Confined to the leading app scheduler's Lane.
 #pragma once
 

@@ -1,7 +1,7 @@
 // The task by which a node proves that its release works. It is an ordinary app, which runs once on
 // that node, and exits with 0 once it has reached itself by its name and through an ingress.
 //
-// Source  docs/decisions/3741-an-upgraded-node-tests-itself.md.
+// Source  docs/decisions/nodes.md.
 // Purity  Functions of their arguments.
 #pragma once
 

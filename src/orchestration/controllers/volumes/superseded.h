@@ -2,7 +2,7 @@
 // former agent is told of each move, and starts no task on that copy for such a cluster. Until
 // it can be told, the new agent notes that, for later leaders and restored clusters.
 //
-// Source   docs/decisions/4200-agents-note-superseded-copies.md.
+// Source   docs/decisions/volumes.md.
 // Threads  Confined to its Lane.
 #pragma once
 

@@ -1,6 +1,6 @@
 // Agents that are admitted without a node credential, because they were before it was required.
 //
-// Source   docs/tls.md, docs/decisions/1260.
+// Source   docs/tls.md, docs/decisions/security.md.
 // Threads  plain functions of what does not change.
 #pragma once
 

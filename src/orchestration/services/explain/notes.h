@@ -2,7 +2,7 @@
 //
 // Threads  plain values.
 // Memory   At most 100 notes of an app, and 50,000 in all. The largest namespace gives way.
-// Format   docs/decisions/3743-stored-events.md.
+// Format   docs/decisions/scheduler.md.
 #pragma once
 
 #include <cstdint>

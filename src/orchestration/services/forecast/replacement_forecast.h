@@ -1,7 +1,7 @@
 // Whether the replacements of instances could start once these have stopped. In doubt they can: a
 // wrong obstacle would hold an update for good.
 //
-// Source  docs/decisions/4310-a-stop-waits-for-its-replacement.md.
+// Source  docs/decisions/scheduler.md.
 // Memory  Borrows the core, which must not change meanwhile.
 #pragma once
 

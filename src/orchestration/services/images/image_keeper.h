@@ -2,7 +2,7 @@
 // the apps that run there, and of all apps that are stopped or lack an instance. It also
 // names the apps that were deleted, whose layers go at once.
 //
-// Source   docs/decisions/2962-what-an-app-refers-to-is-in-use.md.
+// Source   docs/decisions/agent.md.
 // Threads  Confined to its Lane.
 // Memory   An entry for each app with an image, and for each agent.
 #pragma once

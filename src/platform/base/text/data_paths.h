@@ -1,6 +1,6 @@
 // Which bind mounts of a Compose service count as its data.
 //
-// Source  docs/decisions/3640-a-service-stays-with-its-directories.md.
+// Source  docs/decisions/volumes.md.
 #pragma once
 
 #include <algorithm>

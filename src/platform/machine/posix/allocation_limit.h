@@ -1,7 +1,7 @@
 // Keeps fallocate(2) from taking the last space of a file system. It is the only call that fills a
 // disk faster than anybody can watch.
 //
-// Source   seccomp_unotify(2); docs/decisions/4000-fast-writers.md.
+// Source   seccomp_unotify(2); docs/decisions/agent.md.
 // Threads  Starts one that answers the calls, and that ends with the last limited process.
 #pragma once
 

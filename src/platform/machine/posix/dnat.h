@@ -3,7 +3,7 @@
 // Each call makes a table that belongs to its netlink socket (Linux 5.12). The kernel removes such
 // a table with the process, and nobody else can change or flush it.
 //
-// Source   docs/decisions/2541; linux/netfilter/nf_tables.h.
+// Source   docs/decisions/network.md; linux/netfilter/nf_tables.h.
 #pragma once
 
 #include "platform/ports/sockets/port_redirects.h"

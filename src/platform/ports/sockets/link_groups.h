@@ -3,7 +3,7 @@
 // An isolated container begins in a group of its own, where it is held: it exchanges nothing with
 // other containers. The data plane moves it to its lasting group once its filters are in place.
 //
-// Source  docs/decisions/3480; containerizer/host_firewall.sh has the same numbers.
+// Source  docs/decisions/network.md; containerizer/host_firewall.sh has the same numbers.
 #pragma once
 
 #include <cstdint>

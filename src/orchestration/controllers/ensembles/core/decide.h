@@ -6,7 +6,7 @@
 //             E3 each step is in the record before it is taken, so the next scheduler continues it.
 //             E4 without a quorum nothing is changed.
 //             E5 the cluster's votes move in one step, and only to servers that are all healthy.
-// Source      docs/managed-ensembles.md, docs/decisions/1480-members-run-beside-their-tasks.md.
+// Source      docs/managed-ensembles.md, docs/decisions/scheduler.md.
 // Purity      A function of its arguments.
 #pragma once
 

@@ -1,6 +1,6 @@
 // The steps of an operation that stop, start and restart deployed apps.
 //
-// Source  docs/decisions/3460-stop-and-start-are-stored.md.
+// Source  docs/decisions/compose.md.
 // Purity  Functions of their arguments.
 #pragma once
 

@@ -1,6 +1,6 @@
 // The steps by which `up` takes a service's anonymous volumes to the agent of its next version.
 //
-// Source  docs/decisions/3500-a-container-follows-a-shared-volume.md.
+// Source  docs/decisions/compose.md.
 // Purity  Functions of their arguments.
 #pragma once
 

@@ -1,7 +1,7 @@
 // Where and when the container of a Compose service starts again. Both waits are bounded, so that
 // a service still moves when its machine is lost.
 //
-// Source  docs/decisions/3221-a-container-returns-to-its-files.md.
+// Source  docs/decisions/compose.md.
 #pragma once
 
 #include "orchestration/services/core/core.h"

@@ -1,4 +1,4 @@
-// Source  docs/decisions/3160-what-a-compose-container-owns.md.
+// Source  docs/decisions/compose.md.
 #pragma once
 
 #include "orchestration/services/core/types.h"

@@ -4,7 +4,7 @@
 // No timer decides that, because the agent may have returned unheard. The timer only asks the
 // master, whose answer has the age of the agent's leases.
 //
-// Source  docs/decisions/3240-leases-are-counted-by-the-master.md.
+// Source  docs/decisions/scheduler.md.
 #pragma once
 
 #include "orchestration/services/core/core.h"

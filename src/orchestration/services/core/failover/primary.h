@@ -1,6 +1,6 @@
 // Which instance of an app with a primary check is its primary.
 //
-// Source  docs/decisions/3241-traffic-follows-the-primary.md.
+// Source  docs/decisions/scheduler.md.
 #pragma once
 
 #include <optional>

@@ -1,7 +1,7 @@
 // A version names the digest of its image. It waits for that image, and for its files from the
 // content store, before it replaces anything.
 //
-// Source  docs/decisions/2811-a-version-names-a-digest.md.
+// Source  docs/decisions/scheduler.md.
 #pragma once
 
 #include "orchestration/services/core/core.h"

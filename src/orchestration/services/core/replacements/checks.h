@@ -1,7 +1,7 @@
 // A rolling update that stops an instance before its replacement runs first asks whether that
 // replacement can start. The answer is made outside, from a snapshot of the agents, and expires.
 //
-// Source  docs/decisions/4310-a-stop-waits-for-its-replacement.md.
+// Source  docs/decisions/scheduler.md.
 #pragma once
 
 #include <optional>

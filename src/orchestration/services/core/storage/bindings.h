@@ -1,7 +1,7 @@
 // Apps and instances as the volume catalog sees them. An instance with a `home` stays there; the
 // catalog places one that has none.
 //
-// Source  docs/decisions/3680-the-volume-catalog.md.
+// Source  docs/decisions/volumes.md.
 #pragma once
 
 #include "orchestration/services/core/core.h"

@@ -2,7 +2,7 @@
 // images, so the catalog learns of such a volume from its task, or from its node's listing. The tie
 // is derived from the catalog: it is no part of a definition, and is not stored with the app.
 //
-// Source  docs/decisions/5600-an-images-volume-is-data.md.
+// Source  docs/decisions/volumes.md.
 #pragma once
 
 #include "orchestration/services/core/core.h"
