@@ -139,7 +139,7 @@ def runs_away(rig, team, command, percent=87, **fields):
     finally:
         rig[1].disk.free()
         eventually(lambda: rig.synod(f'delete {team}/leak'))
-        rig[1].shell(f'rm -rf {WORK_DIR}/volumes/{team}-leak/* /var/tmp/leak /srv/team/leak')
+        rig[1].shell(f'rm -rf {WORK_DIR}/volumes/{team}-leak/* /var/tmp/.synod-private/*/leak /srv/team/leak')
         rig[1].disk.trim()
 
 

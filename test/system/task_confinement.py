@@ -290,6 +290,40 @@ class Confinement(Company):
         said = self.output('lists')
         demand('begins' in said and 'pay_ledger' not in said and 'sleep 1739' not in said, said)
 
+    def temporary_files_stay_in_their_namespace(self) -> None:
+        name = f'dump-{uuid.uuid4()}'
+        dumps = ' '.join(f'{place}/{name}' for place in ('/tmp', '/var/tmp', '/dev/shm'))
+        self.olga.run('exec', 'pay/ledger', '--', 'sh', '-c', f'echo of-pay | tee {dumps}')
+        look = {'value': f'cat {dumps}; find /tmp /var/tmp /dev/shm -name {name} -exec cat {{}} +; echo looked'}
+        self.shop.finish('peeks', command=look)
+        self.shop.finish('shim-peeks', executor=self.shop.executor('shim-peeks', command=look))
+        self.shop.finish('writes', command={'value': f'echo of-shop | tee {dumps}'})
+        self.shop.finish('reads', command={'value': f'cat {dumps}; rm {dumps}'})
+        kept = self.olga.run('exec', 'pay/ledger', '--', 'sh', '-c', f'cat {dumps}; rm {dumps}').stdout
+        for task in 'peeks', 'shim-peeks':
+            demand('looked' in self.output(task) and 'of-pay' not in self.output(task), self.output(task))
+        demand(self.output('reads') == 'of-shop\n' * 3 and kept == 'of-pay\n' * 3, self.output('reads') + kept)
+
+    def the_tmp_of_the_machine_needs_host_paths(self) -> None:
+        with tempfile.TemporaryDirectory(dir='/tmp') as offered:
+            os.chmod(offered, 0o755)
+            with open(f'{offered}/file', 'w') as f:
+                f.write('of the machine\n')
+            linked = {'type': 'MESOS', 'volumes': [at(offered, 'x')]}
+            status = self.shop.finish('links', command={'value': 'true'}, container=linked)
+            demand(f'host_paths+={offered}' in status.get('message', ''), f'{status}')
+            app = {'id': '/shop/links', 'cmd': 'sleep 60', 'container': {
+                'type': 'MESOS', 'volumes': [{'hostPath': offered, 'containerPath': 'x', 'mode': 'RW'}]}}
+            said = self.olga.run('apply', '--detach', '-', typed=json.dumps(app), code=2).stderr
+            demand(f'host_paths+={offered}' in said, f'apply: {said}')
+            # The team's own entry of that name must not decide where root mounts.
+            self.shop.finish('hidden', command={'value': f'cat {offered}/file; ln -s /etc {offered} && echo linked'})
+            demand('linked' in self.output('hidden') and 'of the' not in self.output('hidden'), self.output('hidden'))
+            self.olga.run('rights', 'limit', '/shop', f'host_paths+={offered}')
+            self.shop.finish('shown', container=linked, command={
+                'value': f'cat x/file {offered}/file; ls /etc/hosts; rm {offered}.moved-*'})
+            demand(self.output('shown') == 'of the machine\n' * 2 + '/etc/hosts\n', self.output('shown'))
+
     # ---- containers
 
     def a_container_has_seccomp_and_a_group_of_its_own(self) -> None:

@@ -35,9 +35,14 @@ class TenantFramework(Framework):
         return {'executor_id': {'value': name}, 'framework_id': {'value': self.framework_id},
                 'resources': self.amounts(disk=10.0), **fields}
 
+    def offered_cpus(self) -> float:
+        return float(sum(one['scalar']['value'] for offer in self.offers for one in offer['resources']
+                         if one['name'] == 'cpus'))
+
     def launch(self, name: str, group: dict[str, Any] | None = None, **fields: Any) -> None:
         """`fields` are TaskInfo's; `group` is the executor of a task group."""
-        while not self.offers:
+        # An offer may hold only what the last task has left, which is too little for a task and an executor.
+        while self.offered_cpus() < (0.1 if group or 'executor' in fields else 0.05):
             self.hear()
         offers, self.offers = self.offers, []
         task = {'name': name, 'task_id': {'value': name}, 'agent_id': offers[0]['agent_id'],

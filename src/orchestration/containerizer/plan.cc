@@ -330,16 +330,6 @@ Status add_sandbox_volumes(const Options& options, const Request& request, Plan&
   return {};
 }
 
-// Processes of other users tell a plain task what other teams run. A container has its own.
-Status add_process_hiding(const Options& options, const Request& request, Plan& plan) {
-  const auto walls = access::walls_from(request.walls);
-  if (options.hardening && !plan.container && !plan.sandbox_owner.empty() && walls &&
-      !walls->root && !walls->privileged) {
-    plan.process.env["SYNOD_HIDE_PROCESSES"] = "1";
-  }
-  return {};
-}
-
 ports::ProcessSpec process_of(const Options& options, const Request& request,
                               const std::string& sandbox, const std::string& user) {
   ports::ProcessSpec spec;
@@ -770,7 +760,7 @@ Result<Plan, Refusal> plan(const Options& options, const Request& request) {
   made.process = process_of(options, request, made.sandbox, *user);
   made.process.cgroups = made.cgroups.directories;
   for (const auto add : {add_plain_network, add_group_network, add_service_network, add_seccomp,
-                         add_terminal, add_executor_socket, add_process_hiding, add_secrets}) {
+                         add_terminal, add_executor_socket, add_private_view, add_secrets}) {
     if (const Status added = add(options, request, made); !added) {
       return Refusal{added.error().code == ErrorCode::invalid_argument, added.error().message};
     }

@@ -30,6 +30,7 @@
 #include "server/config/flags.h"
 #include "server/config/port_ranges.h"
 #include "server/dataplane/docker_socket.h"
+#include "server/dataplane/private_view.h"
 #include "server/dataplane/task_account.h"
 #include "server/dataplane/task_resolver.h"
 #include "server/main/agent_work_dir.h"
@@ -84,20 +85,6 @@ class AgentsBarrier {
  private:
   int descriptor_ = -1;
 };
-
-// Where the kernel or an agent's own container does not allow it, the task runs all the same.
-void hide_other_processes() {
-  constexpr char variable[] = "SYNOD_HIDE_PROCESSES";
-  if (std::getenv(variable) == nullptr) {
-    return;
-  }
-  ::unsetenv(variable);
-  const Status apart = machine::unshare_mounts();
-  if (const Status hidden = apart ? machine::hide_other_processes() : apart; !hidden) {
-    stdio::println(stderr, "synod: warning: the task can see all processes: {}",
-                   hidden.error().message);
-  }
-}
 
 // Where the kernel or an agent's own container does not allow it, the agent's ballast remains.
 void limit_task_allocations() {
@@ -172,12 +159,20 @@ std::vector<std::int64_t> others_in_cgroup(const std::string& sandbox) {
   return pids;
 }
 
+void set_up_published_ports(executor::Options& options) {
+  options.redirect_ports = machine::redirect_ports;
+  options.server_in_the_way = server_in_the_way;
+  if (!may_bypass_firewall(options.link.endpoint_file)) {
+    keep_published_ports_behind_firewall(options);
+  }
+}
+
 }  // namespace
 
 int executor_main(const std::vector<std::string>& arguments) {
   const std::string resolv_conf = mount_task_resolv_conf();
   set_task_attributes();
-  hide_other_processes();
+  const auto private_view = enter_private_view();
   limit_task_allocations();
   const AgentsBarrier barrier;
   Flags flags("executor", "run one command task (internal; started by the agent)");
@@ -193,6 +188,9 @@ int executor_main(const std::vector<std::string>& arguments) {
     stdio::println(stderr, "synod executor: network setup failed: {}", joined.error().message);
     return exit_failed;
   }
+  if (!private_view) {
+    options->cannot_start = private_view.error().message;
+  }
   if (const Status filtered = filter_system_calls(*options); !filtered) {
     options->cannot_start = filtered.error().message;
   }
@@ -205,11 +203,7 @@ int executor_main(const std::vector<std::string>& arguments) {
                                             : resolv_conf);
   machine::distrust_below(options->sandbox);
   options->image.listen_for_terminal = machine::listen_for_terminal;
-  options->redirect_ports = machine::redirect_ports;
-  options->server_in_the_way = server_in_the_way;
-  if (!may_bypass_firewall(options->link.endpoint_file)) {
-    keep_published_ports_behind_firewall(*options);
-  }
+  set_up_published_ports(*options);
   if (!options->image.bundle.empty()) {
     // A runtime leaves the container's first process to us, and we hear how it ends.
     ::prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
@@ -247,7 +241,11 @@ int executor_main(const std::vector<std::string>& arguments) {
 int shim_main(const std::vector<std::string>& arguments) {
   const std::string resolv_conf = mount_task_resolv_conf();
   set_task_attributes();
-  hide_other_processes();
+  const auto private_view = enter_private_view();
+  if (!private_view) {
+    stdio::println(stderr, "synod shim: {}", private_view.error().message);
+    return exit_failed;
+  }
   limit_task_allocations();
   keep_task_resolv_conf(resolv_conf);
   const AgentsBarrier barrier;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "orchestration/containerizer/container.h"
+#include "orchestration/containerizer/host_links.h"
 #include "orchestration/containerizer/walls.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/services/spec/container.h"
@@ -46,10 +47,14 @@ std::optional<std::string> why_beyond(const access::Walls& walls, const core::Ap
     }
     return std::nullopt;
   }
-  if (app.container.empty()) {
-    return containerizer::why_beyond(walls, app.user, nullptr);
-  }
   ::mesos::v1::ContainerInfo info;
+  if (app.container.empty()) {
+    if (hardening && !app.plain_container.empty()) {
+      fill_plain_container(app.plain_container, &info);
+    }
+    const auto why = containerizer::why_beyond(walls, app.user, nullptr);
+    return why ? why : containerizer::link_beyond(walls, info);
+  }
   fill_container(app.container, &info);
   const auto container = containerizer::container_from(info, "docker.io");
   // What no agent can give they say themselves.
