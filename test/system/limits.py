@@ -2,6 +2,7 @@
 import glob
 import json
 import os
+import pathlib
 import urllib.parse
 import urllib.request
 
@@ -9,6 +10,13 @@ from artifacts import can_run_images, expect, layout_in
 from cluster import Failed, wait_for
 
 HUNGRY = "/usr/bin/python3 -c 'b = bytearray(400 << 20); print(len(b))'"
+
+
+def pids_groups(pid):
+    """The cgroups that limit a process's number of processes, up to its container's."""
+    groups = dict(line.split(':', 2)[1:] for line in pathlib.Path(f'/proc/{pid}/cgroup').read_text().splitlines())
+    own = pathlib.Path('/sys/fs/cgroup/pids' + groups['pids'] if 'pids' in groups else '/sys/fs/cgroup' + groups[''])
+    return [group for group in (own, *own.parents) if 'mesos' in group.parent.parts]
 
 
 class Limits:
@@ -62,6 +70,34 @@ class Limits:
         expect('what it says itself', [u['state'] for u in self.f.updates['bomb']][-1], 'TASK_RUNNING')
         self.f.kill('bomb')
         self.f.wait('bomb')
+
+    def hold_every_task_to_a_number_of_processes(self):
+        if 'no cgroups' in self.agent.ask()['isolation']:
+            return
+        image = {'type': 'DOCKER', 'docker': {'image': layout_in(self.c.directory)}}
+        more = {'labels': [{'key': 'limits.processes', 'value': '5000'}]}
+        cases = [('plain', {}, 4096), ('more', {'labels': more}, 5000)]
+        if can_run_images(self.agent):
+            own = {**image, 'docker': {**image['docker'], 'parameters': [{'key': 'pids-limit', 'value': '6000'}]}}
+            cases += [('boxed', {'container': image}, 4096), ('boxed-more', {'container': own}, 6000)]
+        for task_id, fields, most in cases:
+            self.f.run(task_id, 'exec sleep 1000', **fields)
+            groups = pids_groups(self.running(task_id)['pid'])
+            limits = [(group / 'pids.max').read_text().strip() for group in groups if (group / 'pids.max').exists()]
+            expect(task_id, min((int(one) for one in limits if one != 'max'), default=None), most)
+            self.f.kill(task_id)
+            self.f.wait(task_id)
+            wait_for('its cgroups to go', lambda: not any(group.exists() for group in groups))
+        self.f.run('forks', '(while :; do sleep 1000 & done); exec sleep 1000',
+                   labels={'labels': [{'key': 'limits.processes', 'value': '40'}]})
+        self.running('forks')
+        reason = 'it may have 40 (label limits.processes)'
+        wait_for('its reason', lambda: reason in self.c.run('explain', 'forks').stdout)
+        self.f.kill('forks')
+        expect('at its limit', self.f.wait('forks')['state'], 'TASK_KILLED')
+        self.f.run('no-number', 'true', labels={'labels': [{'key': 'limits.processes', 'value': 'many'}]})
+        expect('no number', self.f.wait('no-number')['message'],
+               'the label limits.processes must be a number from 32 to 4194304')
 
     def end_a_task_above_its_disk(self):
         self.f.run('writer', 'head -c 20000000 /dev/zero >file; sleep 1000', disk=10)
@@ -126,6 +162,7 @@ class Limits:
 
     def run(self):
         for step in (self.end_all_of_a_task_above_its_memory, self.tell_of_a_task_that_is_refused_processes,
+                     self.hold_every_task_to_a_number_of_processes,
                      self.end_a_task_above_its_disk, self.hold_and_tell_cpus,
                      self.tell_what_has_ended_and_where_it_lies, self.keep_output_small_where_asked_to,
                      self.leave_sandboxes_that_go_in_time):

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "orchestration/agent/os/kernel_file.h"
+#include "orchestration/agent/os/process_limit.h"
 #include "orchestration/containerizer/paths.h"
 #include "orchestration/containerizer/plan.h"
 
@@ -64,7 +65,7 @@ void find_nested(ports::Disk& disk, const std::string& cgroup, std::vector<std::
 }
 
 // An OCI runtime makes groups in every hierarchy of a v1, with its container in them; of ours
-// there are three. `devices` always has one: a look there tells whether there are any, so it comes
+// there are four. `devices` always has one: a look there tells whether there are any, so it comes
 // last and is removed last.
 std::vector<std::string> runtime_cgroups(ports::Disk& disk, const containerizer::Cgroups& cgroups,
                                          const std::string& container_id) {
@@ -97,6 +98,16 @@ bool sweep_nested(ports::Disk& disk, ports::Processes& processes,
   }
   return !kill_listed(disk, processes, lists).any && remove_all(disk, nested) &&
          remove_all(disk, cgroups);
+}
+
+// Under v1 the pids group comes first: it is found only as long as the others exist.
+std::vector<std::string> own_cgroups(const containerizer::Cgroups& cgroups,
+                                     const std::string& container_id) {
+  auto directories = containerizer::plan_destruction(cgroups, container_id).directories;
+  if (cgroups.version == containerizer::CgroupVersion::v1) {
+    directories.insert(directories.begin(), pids_directory(cgroups, container_id));
+  }
+  return directories;
 }
 
 // Of its own: the variable by which its processes are found has that alone.
@@ -147,8 +158,8 @@ bool sweep_own(ports::Disk& disk, ports::Processes& processes,
            sweep_nested(disk, processes, {made_by_runtime.back()});
   }
   if (killed.listed) {
-    return !killed.any &&
-           (remove_all(disk, plan.directories) || sweep_nested(disk, processes, plan.directories));
+    const std::vector<std::string> own = own_cgroups(cgroups, container_id);
+    return !killed.any && (remove_all(disk, own) || sweep_nested(disk, processes, own));
   }
   // Without cgroups every process of the machine is looked at.
   const auto left =
@@ -243,9 +254,7 @@ void remove_group(ports::Disk& disk, const containerizer::Cgroups& cgroups,
     return;
   }
   std::vector<std::string> directories = runtime_cgroups(disk, cgroups, group_id);
-  for (std::string& directory : containerizer::plan_destruction(cgroups, group_id).directories) {
-    directories.push_back(std::move(directory));
-  }
+  directories.append_range(own_cgroups(cgroups, group_id));
   (void)remove_all(disk, directories);
 }
 

@@ -4,6 +4,7 @@
 
 #include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/os/kernel_file.h"
+#include "orchestration/agent/os/process_limit.h"
 #include "orchestration/agent/os/sweep.h"
 #include "orchestration/agent/runner/limits.h"
 #include "orchestration/agent/runner/sandboxes.h"
@@ -138,6 +139,7 @@ struct Launcher::Container {
   bool releasing = false;  // whether it became the program that it was to be is not known yet
   std::optional<ports::ExitStatus> early_exit;  // seen before that was known
   containerizer::CgroupLimits group;            // of all tasks of its group
+  std::uint32_t processes_max = 0;              // 0: we set no limit
   bool destroying = false;                      // asked to end
   bool sweeping = false;                        // its process has ended
 };
@@ -209,6 +211,11 @@ void Launcher::spawn(const core::Spawn& effect, const std::string& agent_id, con
            why.message);
     return;
   }
+  const auto processes_max = process_limit_of(launch->request());
+  if (!processes_max) {
+    return failed(id, core::Reason::task_invalid, processes_max.error().message);
+  }
+  container.processes_max = *processes_max;
   variables.merge(plan->process.env);
   plan->process.env = std::move(variables);
   container.sandbox = plan->sandbox;
@@ -359,15 +366,35 @@ void Launcher::prepare(const core::ContainerId& id, const containerizer::Plan& p
 
 void Launcher::make(const core::ContainerId& id, const containerizer::Plan& plan) {
   // There and back: the directories are the journal Lane's to make.
-  auto back =
-      scope_.wrap([this, id](const Result<containerizer::Plan>& made) { prepared(id, made); });
+  struct Made {
+    Result<containerizer::Plan> plan;
+    Status limited = {};
+  };
+  auto back = scope_.wrap([this, id](const Made& made) {
+    if (!made.limited) {
+      ports_.lane.log().warning("agent", "container {} has no limit of processes: {}",
+                                to_string(id), made.limited.error().message);
+    }
+    prepared(id, made.plan);
+  });
+  const Container& container = *containers_.at(id);
   ports::submit(
       ports_.lane, ports_.journal_lane,
-      [disk = &ports_.disk, cgroups = options_.cgroups, group = containers_.at(id)->group_id(),
-       limits = containers_.at(id)->group, plan] {
+      [disk = &ports_.disk, cgroups = options_.cgroups, group = container.group_id(),
+       limits = container.group, cgroup = container.cgroup(), most = container.processes_max,
+       plan] {
         const Status held = group.empty() ? Status() : hold_group(*disk, cgroups, group, limits);
-        const Status done = held ? make_files(*disk, plan) : held;
-        return done ? Result<containerizer::Plan>(plan) : Result<containerizer::Plan>(done.error());
+        if (const Status done = held ? make_files(*disk, plan) : held; !done) {
+          return Made{done.error()};
+        }
+        Made made{plan};
+        if (most != 0 && plan.artifacts.empty() && !plan.cgroups.directories.empty()) {
+          made.limited = limit_processes(*disk, cgroups, cgroup, most);
+          if (made.limited && cgroups.version == containerizer::CgroupVersion::v1) {
+            made.plan->process.cgroups.push_back(pids_directory(cgroups, cgroup));
+          }
+        }
+        return made;
       },
       back);
 }

@@ -5,7 +5,9 @@
 
 #include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/os/kernel_file.h"
+#include "orchestration/agent/os/process_limit.h"
 #include "orchestration/mesos/v1.h"
+#include "orchestration/translate/process_limit.h"
 #include "orchestration/translate/resources.h"
 
 namespace synod::agent {
@@ -170,22 +172,54 @@ std::optional<core::LimitReached> limit_reached(ports::Disk& disk,
   return std::nullopt;
 }
 
+Result<std::uint32_t> process_limit_of(const containerizer::Request& request) {
+  const bool is_command = request.kind == containerizer::RunKind::command && !request.tasks.empty();
+  for (const v1::Label& label :
+       (is_command ? request.tasks.front().labels() : request.executor.labels()).labels()) {
+    if (label.key() != translate::process_limit_label) {
+      continue;
+    }
+    if (const auto limit = translate::process_limit_from(label.value())) {
+      return *limit;
+    }
+    return Error{ErrorCode::invalid_argument,
+                 "the label " + label.key() + " " + translate::process_limit_rule};
+  }
+  const v1::ContainerInfo& container =
+      is_command ? request.tasks.front().container() : request.executor.container();
+  const bool has_own = std::ranges::any_of(container.docker().parameters(), [](const auto& one) {
+    return one.key() == "pids-limit" && one.value() != "0";  // to Docker, 0 is the default
+  });
+  return has_own ? 0 : translate::default_process_limit;
+}
+
 std::string refused_processes(ports::Disk& disk, const containerizer::Cgroups& cgroups,
                               const std::string& cgroup) {
+  if (cgroups.version == containerizer::CgroupVersion::none) {
+    return "";
+  }
   constexpr std::string_view before = "max ";
-  const std::string path = containerizer::processes_file(cgroups, cgroup);
-  const auto events = path.empty() ? Result<Bytes>(Bytes()) : read_kernel_file(disk, path);
+  const std::string outer = pids_directory(cgroups, cgroup);
+  // Kernels differ in whether they count at the process's group or at the one with the limit.
   std::uint64_t times = 0;
-  if (events && events->starts_with(before)) {
-    std::from_chars(events->data() + before.size(), events->data() + events->size(), times);
+  for (const std::string& file :
+       {containerizer::processes_file(cgroups, cgroup), outer + "/pids.events"}) {
+    const auto events = read_kernel_file(disk, file);
+    if (times == 0 && events && events->starts_with(before)) {
+      std::from_chars(events->data() + before.size(), events->data() + events->size(), times);
+    }
   }
   if (times == 0) {
     return "";
   }
-  const std::uint64_t most = number_in(disk, path.substr(0, path.rfind('.')) + ".max");
+  const std::uint64_t of_runtime =
+      number_in(disk, outer + containerizer::runtime_group + "/pids.max");
+  const std::uint64_t ours = number_in(disk, outer + "/pids.max");
+  const bool is_ours = ours != 0 && (of_runtime == 0 || ours < of_runtime);
   return "it could not create another process or thread " +
          (times == 1 ? std::string("once") : std::to_string(times) + " times") + ": it may have " +
-         std::to_string(most) + " (pids-limit)";
+         std::to_string(is_ours ? ours : of_runtime) +
+         (is_ours ? " (label limits.processes)" : " (pids-limit)");
 }
 
 core::LimitReached disk_reached(const core::ContainerId& container, std::uint64_t used_bytes,

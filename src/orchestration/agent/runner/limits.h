@@ -50,6 +50,9 @@ std::optional<core::LimitReached> limit_reached(ports::Disk& disk,
                                                 const core::ContainerId& container,
                                                 const std::string& cgroup);
 
+// How many processes it may have; 0: its runtime limits them, by the Docker parameter pids-limit.
+Result<std::uint32_t> process_limit_of(const containerizer::Request& request);
+
 // In words, that it may have no more processes; "" if none was refused. That call has failed in the
 // container, and what comes of it is the container's own business.
 std::string refused_processes(ports::Disk& disk, const containerizer::Cgroups& cgroups,

@@ -12,6 +12,7 @@
 #include "orchestration/services/spec/quantities.h"
 #include "orchestration/services/spec/unknown_fields.h"
 #include "orchestration/translate/output.h"
+#include "orchestration/translate/process_limit.h"
 #include "platform/base/text/utc.h"
 
 namespace synod::services {
@@ -270,6 +271,10 @@ jobs::Job job_from_json(const Json& json, const CheckZone& check_zone, JobFaults
   if (output != job.labels.end() && !translate::kept_output_from(output->second)) {
     reader.fault("labels",
                  "output.rotate must be like 10x10MB (number of files and their size), or off");
+  }
+  const auto processes = job.labels.find(translate::process_limit_label);
+  if (processes != job.labels.end() && !translate::process_limit_from(processes->second)) {
+    reader.fault("labels", processes->first + " " + translate::process_limit_rule);
   }
   if (const Json* list = reader.take("dependencies", Json::Kind::array, "a list")) {
     std::set<std::string> before;

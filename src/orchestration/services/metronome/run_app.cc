@@ -9,6 +9,7 @@
 #include "orchestration/services/spec/app_limits.h"
 #include "orchestration/services/spec/failover/fields.h"
 #include "orchestration/translate/output.h"
+#include "orchestration/translate/process_limit.h"
 
 namespace synod::services {
 namespace {
@@ -163,8 +164,10 @@ core::App app_of_run(const jobs::Job& job, const std::string& name) {
   if (app.forbids_overlap && job.timeout) {
     lease_for_timeout(*job.timeout, &app);
   }
-  if (const auto label = job.labels.find(translate::output_label); label != job.labels.end()) {
-    app.labels.insert(*label);
+  for (const char* key : {translate::output_label, translate::process_limit_label}) {
+    if (const auto label = job.labels.find(key); label != job.labels.end()) {
+      app.labels.insert(*label);
+    }
   }
   return app;
 }

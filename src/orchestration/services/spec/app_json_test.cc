@@ -63,6 +63,8 @@ TEST(AppJson, every_field_is_honoured_or_named) {
        "readinessChecks(0).portName no port is named http-api"},
       {R"("readinessChecks": [{"protocol": "HTTPS", "preserveLastResponse": true}])",
        "readinessChecks(0).preserveLastResponse is not supported"},
+      {R"("labels": {"limits.processes": "0"})",
+       "labels(limits.processes) must be a number from 32 to 4194304"},
       {R"("requirePorts": "yes")", "requirePorts error.expected.jsboolean"},
       {R"("resourceLimits": {"cpus": 0.5})", "resourceLimits.cpus is below what is requested"},
       {R"("secrets": {"a": {"sauce": "b"}})",

@@ -27,6 +27,7 @@
 #include "orchestration/services/spec/volumes.h"
 #include "orchestration/services/spec/workload.h"
 #include "orchestration/translate/output.h"
+#include "orchestration/translate/process_limit.h"
 #include "platform/base/text/strings.h"
 
 namespace synod::services {
@@ -505,6 +506,10 @@ void check_rules(const core::App& app, Faults* faults) {
   if (output != app.labels.end() && !translate::kept_output_from(output->second)) {
     faults->push_back({"/labels(output.rotate)",
                        "must be like 10x10MB (number of files and their size), or off"});
+  }
+  const auto processes = app.labels.find(translate::process_limit_label);
+  if (processes != app.labels.end() && !translate::process_limit_from(processes->second)) {
+    faults->push_back({"/labels(limits.processes)", translate::process_limit_rule});
   }
   const auto single = app.labels.find("MARATHON_SINGLE_INSTANCE_APP");
   if (single != app.labels.end() && single->second == "true" && app.instances > 1) {

@@ -177,7 +177,7 @@ Json parsed(const std::string& text) {
 
 core::App with_storage_of(const core::App& pod, core::App container) {
   for (const auto& label : pod.labels) {
-    if (label.first.starts_with("storage.")) {
+    if (label.first.starts_with("storage.") || label.first.starts_with("limits.")) {
       container.labels.insert(label);
     }
   }
