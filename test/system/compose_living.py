@@ -14,6 +14,7 @@ import pathlib
 import re
 import subprocess
 import sys
+import urllib.request
 
 from cluster import Cluster, wait_for, why_no_images
 from compose_daily import Compose, Day
@@ -168,16 +169,28 @@ def networks_join_and_separate(d):
         subprocess.run(['ip', 'netns', 'del', f'compose-out-{os.getpid()}'], check=True)
 
 
-def an_earlier_project_stays_connected_until_it_opts_in(d):
+def apply_isolates_networks_too(d):
+    def is_apart():
+        fetch = 'timeout 1 wget -qO- ' + compose('exec', 'b', 'resolve', 'b').strip() + '; true'
+        wait_for('b to serve', lambda: compose('exec', 'b', 'sh', '-c', fetch) == 'b\n')
+        expect('from another network', compose('exec', 'a', 'sh', '-c', fetch), '')
     compose = d.compose('apart', APART)
-    d.synod('apply', compose.directory)  # as 0.5.0 deploys it
-    compose('up', '-d')
-    fetch = 'timeout 1 wget -qO- ' + compose('exec', 'b', 'resolve', 'b').strip()
-    expect('before', compose('exec', 'a', 'sh', '-c', fetch), 'b\n')
-    compose('up', '-d', '--isolate-networks')
-    fetch = 'timeout 1 wget -qO- ' + compose('exec', 'b', 'resolve', 'b').strip()
-    wait_for('b to serve', lambda: compose('exec', 'b', 'sh', '-c', fetch + '; true') == 'b\n')
-    wait_for('the filter', lambda: compose('exec', 'a', 'sh', '-c', fetch + '; true') == '')
+    d.synod('apply', compose.directory)
+    is_apart()
+    # As `apply` of 0.8.0 has stored them.
+    apps = f'http://{d.c.addresses("services")[0]}/v2'
+    for name in 'a', 'b':
+        with urllib.request.urlopen(f'{apps}/apps/apart/{name}', timeout=30) as answer:
+            labels = json.load(answer)['app']['labels']
+        del labels['discovery.isolated']
+        urllib.request.urlopen(urllib.request.Request(
+            f'{apps}/apps/apart/{name}?force=true', json.dumps({'labels': labels}).encode(),
+            {'Content-Type': 'application/json'}, method='PUT'), timeout=30).close()
+        d.synod('wait', f'apart/{name}')
+    before = compose('ps', '-q')
+    d.synod('apply', compose.directory)
+    expect('its containers', compose('ps', '-q'), before)
+    is_apart()
     compose('down')
 
 
@@ -263,7 +276,7 @@ CHECKS = (
     a_shared_volume_stops_nobody_in_vain,
     files_and_signals_reach_containers,
     networks_join_and_separate,
-    an_earlier_project_stays_connected_until_it_opts_in,
+    apply_isolates_networks_too,
     the_docker_socket_only_tells,
     a_proxy_on_the_hosts_network_sees_all_projects,
     projects_share_the_machines_cluster,

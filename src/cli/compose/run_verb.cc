@@ -155,7 +155,7 @@ class RunVerb final : public ComposeVerb {
     SYNOD_TRY_ASSIGN(const Target target, find_target(session, call.cluster));
     DeployChoices choices;
     choices.builds = builds_ ? DeployChoices::Builds::always : DeployChoices::Builds::if_missing;
-    choices.reruns_completed = choices.isolates_new_project = true;
+    choices.reruns_completed = true;
     choices.services = with_dependencies(open, call.project.services);
     choices.services.erase(call.project.services.front());
     {

@@ -338,7 +338,6 @@ class UpVerb final : public ComposeVerb {
     choices.renews_volumes = renews_volumes_;
     choices.no_dependencies = no_dependencies_ && !named.empty();
     choices.reruns_completed = true;
-    choices.isolates_new_project = true;
     choices.pulls = pull_ == "always" ? Pulls::always : Pulls::missing;
     choices.services = no_dependencies_ ? std::set<std::string>(named.begin(), named.end())
                                         : with_dependencies(open, named);

@@ -444,8 +444,8 @@ class Deployer {
       site_.isolates_networks =
           site_.isolates_networks || !labels[compose::isolated_label].is_null();
     }
-    site_.isolates_networks = site_.isolates_networks || open_.flags.isolates_networks ||
-                              (choices_.isolates_new_project && images_before_.empty());
+    // Only nodes of 0.8.0 need the label, so a project that lacks it is not restarted to get it.
+    site_.isolates_networks = site_.isolates_networks || images_before_.empty();
     for (const compose::Node& service : open_.project.model["services"].children) {
       if (!images_before_.contains(service.key) || choices_.recreated.contains(service.key)) {
         site_.created[service.key] = std::to_string(session_.lane().wall().millis);
@@ -577,11 +577,6 @@ class Deployer {
     warnings.append_range(survey_.plan.warnings);
     for (std::string& warning : projects::ambiguous_networks(request(), survey_.apps)) {
       warnings.push_back(std::move(warning));
-    }
-    if (!site_.isolates_networks && open_.project.model["networks"].children.size() > 1) {
-      warnings.emplace_back(
-          "networks separate the names of services, but not their traffic; --isolate-networks "
-          "changes that");
     }
     if (std::string owners = owners_advice(session_, target_, open_.group, translation_.privileges);
         !owners.empty()) {
@@ -740,7 +735,6 @@ int plan_project(Session& session, const Target& target, const OpenProject& open
   std::vector<std::string> words = project_words(open.flags);
   for (const auto& [flag, is_given] :
        {std::pair("--stack", open.flags.is_stack), std::pair("--spread", open.flags.spreads),
-        std::pair("--isolate-networks", open.flags.isolates_networks),
         std::pair("--leave-data", open.flags.leaves_data),
         std::pair("--replicate", open.flags.replicates),
         std::pair("--end-replicate", open.flags.ends_replication),

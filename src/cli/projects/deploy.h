@@ -20,8 +20,7 @@ struct DeployChoices {
   Pulls pulls = Pulls::changed;
   // Scripts rely on `apply` to run an unchanged migration only once.
   bool reruns_completed = false;
-  bool no_dependencies = false;  // they do not wait for other services either
-  bool isolates_new_project = false;
+  bool no_dependencies = false;       // they do not wait for other services either
   bool renews_volumes = false;        // the anonymous ones of all that are replaced
   std::string* unfollowed = nullptr;  // gets the ID of the deployment, which is then not waited for
 };

@@ -43,8 +43,6 @@ void add_project_flags(Flags& flags, const std::string& command, ProjectFlags* p
     return;
   }
   flags.toggle("stack", &project->is_stack, "use the defaults of `docker stack deploy`");
-  flags.toggle("isolate-networks", &project->isolates_networks,
-               "from now on, let only containers with a common network reach the project's");
   if (command != "validate") {
     flags.toggle("leave-data", &project->leaves_data,
                  "let Compose services start on another node, without the data that they have");
@@ -77,8 +75,8 @@ void add_project_flags(Flags& flags, const std::string& command, ProjectFlags* p
 Status reject_project_flags(const Flags& flags) {
   for (const std::string name :
        {"project-name", "group", "profile", "env-file", "stack", "spread", "remove-orphans",
-        "volumes", "isolate-networks", "leave-data", "set-limits", "portable", "overwrite",
-        "replicate", "end-replicate", "move-port", "with-registry-auth"}) {
+        "volumes", "leave-data", "set-limits", "portable", "overwrite", "replicate",
+        "end-replicate", "move-port", "with-registry-auth"}) {
     if (flags.given().contains(name)) {
       return Error{ErrorCode::invalid_argument, "--" + name + " needs a Compose file"};
     }

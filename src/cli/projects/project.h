@@ -24,7 +24,6 @@ struct ProjectFlags {
   bool is_compose_verb = false;  // `synod compose`, which does as `docker compose`
   bool spreads = false;
   bool removes_orphans = false;
-  bool isolates_networks = false;
   bool leaves_data = false;
   bool sets_limits = false;
   bool is_portable = false;

@@ -172,11 +172,19 @@ std::string shared_name_files(const Plan& plan) {
 }
 
 std::string link_group(const Options& options, const Request& request, const Container& container) {
-  const auto isolates = [](const auto& label) {
-    return label.key() == "discovery.isolated" && label.value() == "true";
+  const auto label = [&request](std::string_view key) {
+    for (const auto& one : request.tasks.front().labels().labels()) {
+      if (one.key() == key) {
+        return one.value();
+      }
+    }
+    return std::string();
   };
-  const bool is_isolated = !request.tasks.empty() &&
-                           std::ranges::any_of(request.tasks.front().labels().labels(), isolates);
+  // As names::core::is_isolated, whose rules release what is held here.
+  const bool is_isolated =
+      !request.tasks.empty() &&
+      (label("discovery.isolated") == "true" ||
+       (!label("compose.project").empty() && !label("discovery.names").empty()));
   const std::uint32_t lasting =
       container.is_internal ? ports::internal_link_group : ports::isolated_link_group;
   const std::string line = "link_group=" + std::to_string(lasting) + "\n";

@@ -65,7 +65,10 @@ std::vector<LocalName> local_names_of(const Labels& labels) {
 
 std::string_view group_of(std::string_view app) { return app.substr(0, app.rfind('/') + 1); }
 
-bool is_isolated(const Labels& labels) { return label_in(labels, "discovery.isolated") == "true"; }
+bool is_isolated(const Labels& labels) {
+  return label_in(labels, "discovery.isolated") == "true" ||
+         (labels.contains("compose.project") && labels.contains(local_names_label));
+}
 
 Networks::Networks(const Table& table) : Networks(labels_by_app(table)) {}
 
