@@ -148,6 +148,26 @@ class Definitions:
         shares = [value for name, value in metrics.items() if name.endswith('/shares/dominant')]
         expect(f'shares {shares}', bool(shares) and all(0 < share <= 1 for share in shares), True)
 
+    def a_namespace_has_one_network_name(self):
+        def on(name):
+            return {'networks': [{'mode': 'container', 'name': name}]}
+
+        def app(path, name):
+            return {'id': path, 'cmd': 'true', 'instances': 0, 'container': {'docker': {'image': 'box'}}, **on(name)}
+        pod = {'id': '/nets/pod', 'scaling': {'kind': 'fixed', 'instances': 0},
+               'containers': [{'name': 'a', 'resources': SMALL, 'exec': {'command': {'shell': 'true'}}}]}
+        for method, route, body, status in (
+                ('POST', 'apps', app('/nets/web', 'front'), 201),
+                ('POST', 'apps', app('/nets/a/db', 'back'), 422),
+                ('POST', 'pods', {**pod, **on('back')}, 422),
+                ('PUT', 'apps', [app('/both/web', 'front'), app('/both/db', 'back')], 422),
+                ('POST', 'apps', app('/elsewhere/db', 'back'), 201),
+                ('PUT', 'apps/nets/web?force=true', app('/nets/web', 'renamed'), 200),
+                ('POST', 'pods', {**pod, **on('renamed')}, 201),
+                ('PUT', 'apps/nets/web?force=true', app('/nets/web', 'front'), 422)):
+            got, said, _ = self.api.ask(method, route, body)
+            expect(f'{body}: {said}', (got, 'networks[].name' in str(said)), (status, status == 422))
+
     def a_secret_opens_a_private_registry(self):
         self.registry.push('private/app', '1', Image({'Env': ['PATH=/bin:/usr/bin']}, [shell_files('sleep', 'grep')]))
         self.registry.private['private/app'] = 'shop:s3cret'
@@ -187,7 +207,8 @@ def main():
                   all_of.a_host_path_needs_no_image, all_of.roles_are_kept_or_rejected,
                   all_of.apps_with_volumes_get_longer_to_shut_down, all_of.a_pod_keeps_its_persistent_volume,
                   all_of.roles_and_frameworks_have_metrics, all_of.resources_of_a_pod_have_defaults,
-                  all_of.parameters_of_a_docker_daemon_are_rejected_with_advice]
+                  all_of.parameters_of_a_docker_daemon_are_rejected_with_advice,
+                  all_of.a_namespace_has_one_network_name]
         if not why_no_images(cluster.addresses('agent')):
             checks.append(all_of.a_secret_opens_a_private_registry)
         for check in checks:

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cli/upgrade/changed_defaults.h"
+#include "cli/upgrade/team_boundaries.h"
 #include "orchestration/operations/gated_features.h"
 #include "orchestration/operations/release_gate.h"
 #include "server/calls/services_client.h"
@@ -55,6 +56,7 @@ Result<std::vector<DefaultChange>> changed_defaults(Session& session, const Targ
     changes.append_range(changes_for_app(app));
   }
   changes.append_range(changes_for_images(apps["apps"]));
+  changes.append_range(changes_for_networks(apps["apps"]));
   request.target = "/v1/jobs?embed=schedules";
   SYNOD_TRY_ASSIGN(const json::Value jobs, ask_scheduler(session, target, request));
   for (const json::Value& job : jobs.items()) {

@@ -9,6 +9,7 @@
 #include "orchestration/services/explain/idempotency.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/author.h"
+#include "orchestration/services/marathon/network_names.h"
 #include "orchestration/services/records/record_json.h"
 #include "orchestration/services/records/record_store.h"
 #include "orchestration/services/spec/app_secrets.h"
@@ -315,6 +316,9 @@ std::optional<http::Response> Api::why_not(const access::Pass& pass, const core:
 
 std::optional<http::Response> Api::host_conflict(const access::Pass& pass,
                                                  const core::Deploy& change) const {
+  if (const auto why = second_network_name(core_, change)) {
+    return refusal(422, *why);
+  }
   const auto found = exposure_ == nullptr ? std::nullopt : exposure_->conflict(pass, change);
   if (!found) {
     return std::nullopt;

@@ -1,0 +1,47 @@
+#include "cli/upgrade/team_boundaries.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <map>
+#include <set>
+
+namespace synod::cli {
+
+std::vector<DefaultChange> changes_for_networks(const json::Value& apps) {
+  std::set<std::string_view> projects;                           // by their groups
+  std::map<std::string_view, std::set<std::string_view>> names;  // by namespace
+  for (const json::Value& app : apps.items()) {
+    const std::string_view id = app["id"].as_string();
+    const json::Value& labels = app["labels"];
+    if (!labels["compose.project"].is_null() && !labels["discovery.names"].is_null() &&
+        labels["discovery.isolated"].as_string() != "true") {
+      projects.insert(id.substr(0, id.rfind('/')));
+    }
+    for (const json::Value& network : app["networks"].items()) {
+      if (const std::string_view name = network["name"].as_string(); !name.empty()) {
+        const std::size_t end = id.find('/', 1);
+        names[id.substr(0, end == std::string_view::npos ? 1 : end)].insert(name);
+      }
+    }
+  }
+  std::vector<DefaultChange> changes;
+  changes.reserve(projects.size());
+  for (const std::string_view group : projects) {
+    changes.push_back({fmt::format(
+        "project {}: Compose services without a common network will no longer reach its "
+        "containers' addresses",
+        group)});
+  }
+  for (const auto& [name_space, used] : names) {
+    if (used.size() > 1) {
+      changes.push_back({fmt::format(
+          "{}: the networks {} are one network. Its apps keep running, but a new one cannot name "
+          "a network until all use the same name",
+          name_space, fmt::join(used, " and "))});
+    }
+  }
+  return changes;
+}
+
+}  // namespace synod::cli

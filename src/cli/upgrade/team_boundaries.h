@@ -1,0 +1,15 @@
+// What this release closes between teams, as far as a running cluster shows who depends on it.
+//
+// Purity  Functions of their arguments.
+#pragma once
+
+#include <vector>
+
+#include "cli/upgrade/changed_defaults.h"
+
+namespace synod::cli {
+
+// Of the "apps" of GET /v2/apps.
+std::vector<DefaultChange> changes_for_networks(const json::Value& apps);
+
+}  // namespace synod::cli

@@ -1,0 +1,28 @@
+#include "cli/upgrade/team_boundaries.h"
+
+#include <gmock/gmock.h>
+
+namespace synod::cli {
+namespace {
+
+using testing::ElementsAre;
+using testing::Field;
+using testing::StartsWith;
+
+auto row(const std::string& start) { return Field(&DefaultChange::text, StartsWith(start)); }
+
+TEST(TeamBoundaries, NameOpenProjectsAndNamespacesWithTwoNetworks) {
+  const json::Value apps = *json::parse(R"([
+    {"id": "/shop/old/db", "labels": {"compose.project": "old", "discovery.names": "x:db"}},
+    {"id": "/shop/host/db", "labels": {"compose.project": "host"}},
+    {"id": "/shop/new/db", "labels": {"compose.project": "new", "discovery.names": "x:db",
+                                      "discovery.isolated": "true"}},
+    {"id": "/shop/a", "networks": [{"mode": "container", "name": "front"}]},
+    {"id": "/shop/b/c", "networks": [{"mode": "container", "name": "back"}]},
+    {"id": "/pay/a", "networks": [{"mode": "container", "name": "own"}]}])");
+  EXPECT_THAT(changes_for_networks(apps),
+              ElementsAre(row("project /shop/old:"), row("/shop: the networks back and front")));
+}
+
+}  // namespace
+}  // namespace synod::cli
