@@ -13,6 +13,9 @@ import struct
 import sys
 import time
 
+from kazoo.client import KazooClient
+from kazoo.exceptions import NoAuthError
+
 from greedy import CREATE, create_body, text
 from machines import sandbox
 from machines.checks import demand, eventually
@@ -240,6 +243,9 @@ def etcd_port(rig):
     rig[1].shell('printf "synod.etcd.port=2379\\nsynod.slowRequestMs=1\\n" >>/etc/synod/joined.cfg; '
                  'systemctl restart synod-coordinator')
     rig.wait_until_healthy()
+    demand('localUsers' in (said := gets('nobody', 'kv/range', {'key': encoded('/pay/a')})), f'by default: {said}')
+    rig[1].shell('echo synod.etcd.localUsers=everyone >>/etc/synod/joined.cfg; systemctl restart synod-coordinator')
+    rig.wait_until_healthy()
     shop, _ = teams(rig)
     rig.synod('acl grant ann change /service')
     says(rig, 'status', 'exposes the keys')
@@ -282,6 +288,55 @@ def without_defaults(rig):
     rig.synod('zk create /shop/queue/a', user='ann')
 
 
+def certificate_at_both_ports(rig):
+    def zk(words):
+        return rig.laptop.attempt(f"synod zk {words} --zk 'zk://h1:2181/?tls=/root/synod-tls/intern.pem'", 'root', 40)
+
+    def etcd(method, request):
+        return rig[1].shell('setpriv --reuid nobody curl -skm 5 --cert /srv/intern.pem '
+                            f"https://127.0.0.1:2479/v3/{method} -d '{json.dumps(request)}' || true")
+
+    def reaches():
+        return ('card' in zk('get /shop/config').stdout, zk('set /shop/config card').returncode == 0,
+                'kvs' in etcd('kv/range', {'key': encoded('/shop/config')}))
+    rig[1].shell('printf "synod.etcd.%s\\n" port=2479 certFile=/etc/synod/joined.pem '
+                 'trustedCaFile=/etc/synod/joined.pem localUsers=everyone >>/etc/synod/joined.cfg; '
+                 'systemctl restart synod-coordinator')
+    rig.wait_until_healthy()
+    rig.synod('quota /shop private=yes; synod quota /pay private=yes; synod quota /shop znodes=1M; '
+              'synod zk set -c /shop/config card; synod zk set -c /pay/config other; synod tls client intern')
+    eventually(lambda: rig.synod('keys put /shop/config card'))
+    rig.laptop.copy('/root/synod-tls/intern.pem', rig[1], '/srv/intern.pem')
+    rig[1].shell('chmod 644 /srv/intern.pem; openssl x509 -in /srv/intern.pem -checkend $((89 * 86400))')
+    demand((said := reaches()) == (False, False, False), f'without a grant: {said}')
+    demand(zk('set -c /of-no-team x').returncode == 0, 'a znode outside the namespaces is closed')
+    demand('revision' in etcd('kv/put', {'key': encoded('/of-no-team')}), 'a key outside the namespaces is closed')
+    rig.synod('acl grant intern change /shop')
+    eventually(lambda: demand((said := reaches()) == (True, True, True), f'with a grant: {said}'))
+    demand('other' not in zk('get /pay/config').stdout, 'the grant opens /pay')
+    for call in (('kv/range', {'key': encoded('/pay/a')}), ('maintenance/snapshot', {}),
+                 ('kv/range', {'key': encoded('/shop/'), 'range_end': encoded('0')})):
+        demand('private namespace' in (said := etcd(*call)), f'{call}: {said[:200]}')
+    own = f'{rig.laptop.root}/root/synod-tls/intern.pem'
+    client = KazooClient(f'{rig[1].address}:2181', use_ssl=True, ca=own, certfile=own, keyfile=own)
+    client.start(60)
+    try:
+        client.get('/shop/config')
+        rig.synod('acl revoke intern /shop')
+        eventually(lambda: demand(is_denied(client), 'it still reads'))
+    finally:
+        client.stop()
+    rig[1].shell('openssl x509 -in /srv/intern.pem -checkend $((91 * 86400))', code=1)
+
+
+def is_denied(client):
+    try:
+        client.get('/shop/config')
+    except NoAuthError:
+        return True
+    return False
+
+
 def test(rig, check):
     rig.up(control=1)
     rig[1].shell(r'printf "synod.etcd.quota=32M\nsynod.stateLimit=4M\n" >>/etc/synod/joined.cfg; '
@@ -300,6 +355,7 @@ def test(rig, check):
     check("etcd's port neither denies tasks nor exposes their keys", etcd_port, rig)
     check('slow calls are logged and measured', slow_calls, rig)
     check('doctor tells an older cluster how to opt in', without_defaults, rig)
+    check('a certificate opens only the namespaces that its name is granted', certificate_at_both_ports, rig)
 
 
 if __name__ == '__main__':

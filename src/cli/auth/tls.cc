@@ -23,6 +23,8 @@
 namespace synod::cli {
 namespace {
 
+constexpr int user_certificate_days = 90;
+
 int refuse(const Error& error) {
   stdio::println(stderr, "synod tls: {}", error.message);
   return error.code == ErrorCode::invalid_argument ? exit_usage : exit_failed;
@@ -155,7 +157,7 @@ Result<bool> extend_if_due(Certificates& certificates, int days) {
   return true;
 }
 
-Status renew_files(const TlsFlags& flags) {
+Status renew_files(const TlsFlags& flags, bool has_days) {
   Certificates certificates(flags.directory, static_cast<int>(flags.days));
   SYNOD_TRY(certificates.open(false));
   std::vector<std::string> names(std::next(flags.words.begin()), flags.words.end());
@@ -185,8 +187,14 @@ Status renew_files(const TlsFlags& flags) {
     }
   }
   SYNOD_TRY_ASSIGN(const bool extended, extend_if_due(certificates, static_cast<int>(flags.days)));
+  Certificates of_users(flags.directory, user_certificate_days);
+  SYNOD_TRY(of_users.open(false));
   for (const std::string& name : names) {
-    SYNOD_TRY(certificates.renew(name));
+    SYNOD_TRY_ASSIGN(const auto inside,
+                     machine::read_certificates(certificates.path(name + ".pem")));
+    // client.pem belongs to `init`, and lasts as long as the servers' certificates.
+    const bool is_of_user = !inside.empty() && inside.front().hosts.empty() && name != "client";
+    SYNOD_TRY((is_of_user && !has_days ? of_users : certificates).renew(name));
     stdio::println("renewed  {}", certificates.path(name + ".pem"));
   }
   stdio::println("{}", names.empty() && !extended
@@ -195,7 +203,7 @@ Status renew_files(const TlsFlags& flags) {
   return {};
 }
 
-Status run_in_cluster(TlsFlags flags) {
+Status run_in_cluster(TlsFlags flags, bool has_days) {
   Session session;
   const std::string client = flags.directory + "/client.pem";
   const bool is_named = !flags.target.master.empty() || !flags.target.zk.empty();
@@ -215,7 +223,7 @@ Status run_in_cluster(TlsFlags flags) {
   }
   if (verb == "renew") {
     SYNOD_TRY(cluster.fetch_revocations());
-    return renew_files(flags);
+    return renew_files(flags, has_days);
   }
   if (verb == "client") {
     for (auto name = std::next(flags.words.begin()); name != flags.words.end(); ++name) {
@@ -248,7 +256,8 @@ void declare_tls_flags(Flags& flags, TlsFlags* tls) {
   flags.text("dir=DIR", &tls->directory,
              "directory of the CA and the certificates; an existing CA is reused");
   flags.number("days", &tls->days,
-               "init, client, renew, rotate: validity of the certificates, in days");
+               "init, client, renew, rotate: validity of the certificates, in days; for users' "
+               "certificates the default is 90");
   flags.duration("lifetime", &tls->lifetime,
                  "auto: validity of node certificates; 0 is as before, at first 30 days");
   flags.toggle("finish", &tls->finish,
@@ -280,6 +289,10 @@ int tls_main(const std::vector<std::string>& arguments) {
     return refuse({ErrorCode::invalid_argument, fmt::format("--days: from 1 to {}", days_max)});
   }
   const std::string& verb = tls.words.front();
+  const bool has_days = flags.given().contains("days");
+  if (verb == "client" && !has_days) {
+    tls.days = user_certificate_days;
+  }
   const bool names_cluster = !tls.target.master.empty() || !tls.target.zk.empty();
   const bool is_offline =
       verb == "init" ||
@@ -310,10 +323,10 @@ int tls_main(const std::vector<std::string>& arguments) {
     tls.directory += "/tls";
   }
   if (is_offline) {
-    const Status made = verb == "renew" ? renew_files(tls) : make_all(tls);
+    const Status made = verb == "renew" ? renew_files(tls, has_days) : make_all(tls);
     return made ? exit_success : refuse(made.error());
   }
-  const Status done = run_in_cluster(tls);
+  const Status done = run_in_cluster(tls, has_days);
   return done ? exit_success : fail("tls", done.error());
 }
 

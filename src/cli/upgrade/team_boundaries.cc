@@ -44,4 +44,27 @@ std::vector<DefaultChange> changes_for_networks(const json::Value& apps) {
   return changes;
 }
 
+// The previous release does not report who has which certificate, so a row names no client.
+std::vector<DefaultChange> changes_for_coordinators(const json::Value& quotas) {
+  std::vector<DefaultChange> changes;
+  if (!quotas["namespaces"]["/"]["admits_tasks"].as_bool()) {
+    return changes;
+  }
+  for (const auto& [name, one] : quotas["namespaces"].members()) {
+    if (one["private"].as_bool() && one["znodes_bytes"].as_int() + one["keys_bytes"].as_int() > 0) {
+      changes.push_back({fmt::format(
+          "{0}: a client with a user certificate will need a grant for its private znodes and "
+          "keys. Tasks need none. For each such client: synod acl grant NAME change {0}",
+          name)});
+    }
+  }
+  for (const json::Value& host : quotas["open_etcd_ports"].items()) {
+    changes.push_back(
+        {fmt::format("{}: of this node's Unix users, synod.etcd.port will admit only root and the "
+                     "coordinator's own, unless its zoo.cfg sets synod.etcd.localUsers",
+                     host.as_string())});
+  }
+  return changes;
+}
+
 }  // namespace synod::cli

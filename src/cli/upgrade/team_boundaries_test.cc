@@ -24,5 +24,14 @@ TEST(TeamBoundaries, NameOpenProjectsAndNamespacesWithTwoNetworks) {
               ElementsAre(row("project /shop/old:"), row("/shop: the networks back and front")));
 }
 
+TEST(TeamBoundaries, NamePrivateNamespacesWithDataAndEtcdPorts) {
+  const json::Value quotas = *json::parse(R"({"open_etcd_ports": ["10.0.0.1"], "namespaces": {
+    "/": {"admits_tasks": true, "private": true},
+    "/kafka": {"private": true, "znodes_bytes": 400, "keys_bytes": 0},
+    "/empty": {"private": true, "znodes_bytes": 0, "keys_bytes": 0},
+    "/open": {"private": false, "znodes_bytes": 400, "keys_bytes": 0}}})");
+  EXPECT_THAT(changes_for_coordinators(quotas), ElementsAre(row("/kafka:"), row("10.0.0.1:")));
+}
+
 }  // namespace
 }  // namespace synod::cli

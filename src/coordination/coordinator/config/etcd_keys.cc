@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "coordination/coordinator/config/keys.h"
+#include "coordination/coordinator/config/workloads.h"
 #include "coordination/coordinator/config/zoo_config.h"
 #include "platform/base/text/strings.h"
 
@@ -173,13 +175,18 @@ Result<bool> take_etcd_key(const Property& p, ZooConfig& config) {
   if (!p.key.starts_with(prefix)) {
     return false;
   }
-  config.etcd.named = true;
+  if (!std::exchange(config.etcd.named, true)) {
+    config.etcd.local_users.clear();  // its default depends on other keys
+  }
   SYNOD_TRY(set_etcd_key(p, std::string_view(p.key).substr(prefix.size()), config.etcd));
   return true;
 }
 
 Status check_etcd(ZooConfig& config) {
   EtcdKeys& keys = config.etcd;
+  if (keys.local_users.empty()) {  // where tasks run, they are among the machine's users
+    keys.local_users = admits_workloads(config.auth) ? "owner" : "everyone";
+  }
   if (!keys.port.has_value()) {
     if (keys.named) {
       config.warn("synod.etcd.* has no effect without synod.etcd.port");

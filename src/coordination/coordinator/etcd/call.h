@@ -88,7 +88,8 @@ class Call : public std::enable_shared_from_this<Call> {
 
   keyspace::Caller caller;
   Bytes task_prefix;             // of the keys that a task is limited to; empty: it is no task
-  bool is_anonymous = false;     // limited by anonymous_may_request()
+  std::string certificate;       // the subject of its client's
+  bool is_anonymous = false;     // private keys need a grant
   bool requires_leader = false;  // the client would rather fail than wait for one
 
  private:

@@ -11,6 +11,7 @@
 #include "coordination/coordinator/etcd/task_limits.h"
 #include "coordination/coordinator/messages/output_limit.h"
 #include "coordination/coordinator/messages/task_peer.h"
+#include "coordination/coordinator/quotas/certificate_grants.h"
 #include "coordination/etcdwire/gateway.h"
 #include "platform/access/namespace_state.h"
 #include "platform/access/rights.h"
@@ -60,6 +61,7 @@ class Service::Parts {
                  std::move(options), auth.rights, audits),
         does_chores_(ports.is_first),
         admits_tasks_(admits_workloads(auth)),
+        rights_(auth.rights),
         slow_calls_(std::make_shared<SlowCalls>(ports.lane, ports.slow_request)),
         server_(ports.lane, ports.network, server_options_of(context_.options, admits_tasks_),
                 [this](http::Request request, http::Responder responder) {
@@ -136,7 +138,7 @@ class Service::Parts {
     if (request.method != "POST") {
       return responder.respond(http::error_response(405, "etcd's calls use POST"));
     }
-    if (access::outsider(context_.options.local_users, request.user).has_value()) {
+    if (task.empty() && access::outsider(context_.options.local_users, request.user).has_value()) {
       return responder.respond(error_response(
           {7, "this port is not open to your Unix user (synod.etcd.localUsers)"}, is_json));
     }
@@ -144,6 +146,7 @@ class Service::Parts {
     auto call = std::make_shared<Call>(*method, is_json, std::move(responder), context_.counts,
                                        context_.output);
     call->task_prefix = task.empty() || has_all ? Bytes() : Bytes(namespace_of(task)) + "/";
+    call->certificate = request.peer.certificate_subject;
     call->is_anonymous = admits_tasks_ && is_anonymous(request);
     call->measure(slow_calls_, request.peer.address);
     call->requires_leader =
@@ -188,11 +191,18 @@ class Service::Parts {
         [this](const Shared& shared) { context_.budgets.refresh(shared.state.tree()); });
   }
 
-  // Neither a task, nor with a certificate, nor a Unix user whom the operator trusts.
+  // Neither a task, nor a node, nor a Unix user whom the operator trusts.
   bool is_anonymous(const http::Request& request) const {
-    return request.peer.certificate_subject.empty() &&
+    return task_of(request.peer).empty() && !request.peer.has_node_certificate &&
            !(request.user &&
              (request.user->is_owner || context_.options.local_users != access::for_everyone));
+  }
+
+  bool has_grant(const Call& call, const std::string& place) const {
+    return !call.certificate.empty() && context_.edge.read_shared([&](const Shared& shared) {
+      return certificate_has_grant(shared.state.tree(), rights_, call.certificate, place,
+                                   lane().wall());
+    });
   }
 
   bool has_unprotected_keys() const {
@@ -270,13 +280,13 @@ class Service::Parts {
       return std::nullopt;
     } else if (call.is_anonymous && has_unprotected_keys()) {
       refresh_budgets();  // a stream may be old
-      if (!context_.edge.read([&](const keyspace::Store& store) {
-            return anonymous_may_request(context_.budgets.quotas(), call.method().id, *message,
-                                         store);
-          })) {
+      const auto places = context_.edge.read([&](const keyspace::Store& store) {
+        return private_places_of(context_.budgets.quotas(), call.method().id, *message, store);
+      });
+      if (!std::ranges::all_of(places, std::bind_front(&Parts::has_grant, this, std::cref(call)))) {
         call.fail({7,
                    "this would reach the keys of a private namespace: it needs a client "
-                   "certificate, or root on the coordinator's machine"});
+                   "certificate whose name has a grant, or root on the coordinator's machine"});
         return std::nullopt;
       }
     }
@@ -502,6 +512,7 @@ class Service::Parts {
   Context context_;
   const bool does_chores_;
   const bool admits_tasks_;
+  const std::string rights_;
   const std::shared_ptr<SlowCalls> slow_calls_;
   bool is_relieving_ = false;
   Instant chores_at_;

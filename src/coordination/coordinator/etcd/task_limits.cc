@@ -121,22 +121,34 @@ bool task_may_request(const Bytes& prefix, etcdwire::MethodId method,
       method, request);
 }
 
-bool anonymous_may_request(const NamespaceQuotas& quotas, etcdwire::MethodId method,
-                           const etcdwire::Message& request, const keyspace::Store& store) {
+std::set<std::string> private_places_of(const NamespaceQuotas& quotas, etcdwire::MethodId method,
+                                        const etcdwire::Message& request,
+                                        const keyspace::Store& store) {
   using enum etcdwire::MethodId;
-  const auto is_public = [&quotas](const keyspace::KeyRange& keys) {
-    return !quotas.reaches_private_keys(keys);
+  std::set<std::string> places;
+  const auto add = [&quotas, &places](const keyspace::KeyRange& keys) {
+    if (!quotas.reaches_private_keys(keys)) {
+      return true;
+    }
+    const std::string top = keys.key.substr(0, keys.key.find('/', 1));
+    const bool is_within = quotas.has_private_keys(top) && lies_within(keys, top + "/");
+    if (is_within) {
+      places.insert(top);
+    }
+    return is_within;
   };
+  bool is_complete = false;
   // Whoever manages users can become root.
   if (method == snapshot ||
       (method >= auth_enable && method < lock && method != auth_status && method != authenticate)) {
-    return is_public(keyspace::KeyRange::prefix(""));
-  }
-  if (method == watch) {
+    is_complete = add(keyspace::KeyRange::prefix(""));
+  } else if (method == watch) {
     const auto create = request.message(1);
-    return !create || is_public(etcdwire::decode_watch_create(*create).keys);
+    is_complete = !create || add(etcdwire::decode_watch_create(*create).keys);
+  } else {
+    is_complete = keys_pass({add, store}, method, request);
   }
-  return keys_pass({is_public, store}, method, request);
+  return is_complete ? places : std::set<std::string>{"/"};
 }
 
 Bytes members_for_task(const etcdwire::Header& header) {

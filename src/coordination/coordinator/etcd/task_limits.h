@@ -4,6 +4,8 @@
 // Purity  Functions of their arguments.
 #pragma once
 
+#include <set>
+#include <string>
 #include <string_view>
 
 #include "coordination/coordinator/quotas/namespace_quotas.h"
@@ -18,9 +20,11 @@ bool task_may_call(const etcdwire::Method* method, std::string_view path);
 // Of each message of such a call. A watch is checked when it is created, so that its stream lives.
 bool task_may_request(const Bytes& prefix, etcdwire::MethodId method,
                       const etcdwire::Message& request, const keyspace::Store& store);
-// The reverse, for a client of synod.etcd.port that nothing identifies: all but private keys.
-bool anonymous_may_request(const NamespaceQuotas& quotas, etcdwire::MethodId method,
-                           const etcdwire::Message& request, const keyspace::Store& store);
+// The reverse, for a client of synod.etcd.port that is not trusted with all keys: the private
+// namespaces that it would reach, or "/" for a request that reaches beyond one.
+std::set<std::string> private_places_of(const NamespaceQuotas& quotas, etcdwire::MethodId method,
+                                        const etcdwire::Message& request,
+                                        const keyspace::Store& store);
 // Always true of an empty prefix.
 bool lies_within(const keyspace::KeyRange& keys, const Bytes& prefix);
 

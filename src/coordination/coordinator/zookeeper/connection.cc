@@ -74,6 +74,7 @@ void EdgeConnection::on_closed(const Error&) {
   phase_ = Phase::closing;
   leave_shares();
   door_.rights_logins().erase(id_);
+  door_.granted_namespaces().erase(id_);
   edge().remove(id_);
 }
 
@@ -494,6 +495,7 @@ void EdgeConnection::deliver(const znode::Trigger& trigger, const Bytes& frame) 
 }
 
 void EdgeConnection::sweep(Instant now, bool serving_lost) {
+  door_.granted_namespaces().erase(id_);
   if (phase_ == Phase::open && door_.rights_logins().contains(id_)) {
     drop_revoked_identities();
     edge().count_watches(id_, namespace_of_task(identities_));

@@ -23,6 +23,8 @@
 
 namespace synod::coordinator {
 
+struct TaskView;
+
 class EdgeConnection final : public Client {
  public:
   using Id = Edge::ConnectionId;
@@ -104,6 +106,8 @@ class EdgeConnection final : public Client {
   void take_frame(ByteView frame);
   void take_request(const zkwire::RequestHeader& header, ByteView body);
   void take_write(const zkwire::RequestHeader& header, ByteView body);
+  bool is_limited() const;
+  TaskView limits_in(const znode::State& state) const;
   bool exceeds_task_limits(const zkwire::Request& request);
   bool may_read(zkwire::OpCode op, ByteView body) const;
   bool exceeds_watches(zkwire::OpCode op, const zkwire::Request& request);

@@ -43,11 +43,14 @@ class ZooKeeperDoor {
   // From which connections have their ids of the scheme synod. Few have any.
   using RightsLogins = std::map<Edge::ConnectionId, std::vector<RightsLogin>>;
   RightsLogins& rights_logins() { return rights_logins_; }
+  // The private namespace that a connection's certificate has last opened, until its next sweep.
+  std::map<Edge::ConnectionId, std::string>& granted_namespaces() { return granted_namespaces_; }
 
  private:
   Edge& edge_;
   std::vector<std::unique_ptr<EdgeWork>> spare_work_;
   RightsLogins rights_logins_;
+  std::map<Edge::ConnectionId, std::string> granted_namespaces_;
   std::optional<Instant> protocol_warned_at_;
   std::uint64_t protocol_warnings_suppressed_ = 0;
 };

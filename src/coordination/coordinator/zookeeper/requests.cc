@@ -2,7 +2,9 @@
 #include <algorithm>
 #include <limits>
 
+#include "coordination/coordinator/config/workloads.h"
 #include "coordination/coordinator/messages/state_limit.h"
+#include "coordination/coordinator/quotas/certificate_grants.h"
 #include "coordination/coordinator/zookeeper/acl_names.h"
 #include "coordination/coordinator/zookeeper/authentication.h"
 #include "coordination/coordinator/zookeeper/connection.h"
@@ -77,11 +79,6 @@ struct Restoration {
   Bytes events;                    // frames of what has happened since: they come before the reply
   const TaskView* task = nullptr;  // nullptr: it has no such limits
 };
-
-TaskView view_of_task(const Edge& edge, const znode::State& state,
-                      const znode::Identities& identities) {
-  return {state.tree(), {identities, edge.switches()}, edge.options().auth, edge.quotas()};
-}
 
 ReadResult failed(Code code) { return {code, zkwire::EmptyReply{}}; }
 
@@ -343,32 +340,54 @@ void EdgeConnection::take_write(const zkwire::RequestHeader& header, ByteView bo
   }
 }
 
+// All but the cluster's own servers and the super user, where tasks are admitted.
+bool EdgeConnection::is_limited() const {
+  const ClientAuth& auth = edge().options().auth;
+  const ports::Peer& peer = stream_->peer();
+  return has_task_limits(identities_, auth) ||
+         (admits_workloads(auth) && !peer.certificate_subject.empty() &&
+          !peer.has_node_certificate &&
+          !std::ranges::contains(identities_, std::string_view("super"), &zkwire::Id::scheme));
+}
+
+TaskView EdgeConnection::limits_in(const znode::State& state) const {
+  TaskView view{
+      state.tree(), {identities_, edge().switches()}, edge().options().auth, edge().quotas()};
+  if (!has_task_limits(identities_, view.auth)) {
+    view.has_grant = [this, &state](std::string_view top) {
+      std::string& granted = door_.granted_namespaces()[id_];
+      if (granted != top &&
+          certificate_has_grant(state.tree(), edge().options().auth.rights,
+                                stream_->peer().certificate_subject, top, edge().lane().wall())) {
+        granted = top;
+      }
+      return granted == top;
+    };
+  }
+  return view;
+}
+
 // Also true if the connection has closed meanwhile.
 bool EdgeConnection::exceeds_task_limits(const zkwire::Request& request) {
-  const ClientAuth& auth = edge().options().auth;
-  if (!has_task_limits(identities_, auth)) {
+  if (!is_limited()) {
     return false;
   }
   bool may = false;
-  edge().with_state([&](const znode::State& state) {
-    may = task_may_write(request, view_of_task(edge(), state, identities_));
-  });
+  edge().with_state(
+      [&](const znode::State& state) { may = task_may_write(request, limits_in(state)); });
   return !may || phase_ != Phase::open;
 }
 
 bool EdgeConnection::may_read(OpCode op, ByteView body) const {
-  return !has_task_limits(identities_, edge().options().auth) ||
-         edge().peek_at_state([&](const znode::State& state) {
-           return task_may_read(op, body, view_of_task(edge(), state, identities_));
-         });
+  return !is_limited() || edge().peek_at_state([&](const znode::State& state) {
+    return task_may_read(op, body, limits_in(state));
+  });
 }
 
 bool EdgeConnection::may_hear_of(const znode::Trigger& trigger) const {
-  return !has_task_limits(identities_, edge().options().auth) ||
-         edge().peek_at_state([&](const znode::State& state) {
-           return task_may_read(trigger.path, view_of_task(edge(), state, identities_),
-                                *trigger.acl);
-         });
+  return !is_limited() || edge().peek_at_state([&](const znode::State& state) {
+    return task_may_read(trigger.path, limits_in(state), *trigger.acl);
+  });
 }
 
 // Watches that a client restores after a reconnection are counted, but never rejected.
@@ -541,8 +560,8 @@ void EdgeConnection::restore_some() {
     zxid = state.last_zxid().value();
     Restoration restoration{
         state.tree(), edge().watches(), id_, {identities_, edge().switches()}, seen, {}};
-    const TaskView task = view_of_task(edge(), state, identities_);
-    restoration.task = has_task_limits(identities_, task.auth) ? &task : nullptr;
+    const TaskView task = limits_in(state);
+    restoration.task = is_limited() ? &task : nullptr;
     const std::size_t end = std::min(work_->restore->done + restored_in_a_turn, total);
     for (; work_->restore->done < end; ++work_->restore->done) {
       restore_watch(restoration, request, work_->restore->done);

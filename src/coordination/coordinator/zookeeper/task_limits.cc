@@ -62,6 +62,10 @@ bool leads_to_shared(const TaskView& task, std::string_view path) {
   return false;
 }
 
+bool is_open_to_certificate(const TaskView& task, std::string_view top) {
+  return task.has_grant && (!task.quotas.is_private(top) || task.has_grant(top));
+}
+
 class WriteCheck {
  public:
   explicit WriteCheck(const TaskView& task) : task_(task) {}
@@ -83,17 +87,18 @@ class WriteCheck {
   }
   template <typename Other>
   bool operator()(const Other& /*request*/) const {
-    return false;
+    return task_.has_grant != nullptr;  // it names no znode
   }
 
  private:
   bool allows(std::string_view path) const {
     if (!path.starts_with('/')) {
-      return false;
+      return task_.has_grant != nullptr;  // it fails as an invalid path
     }
     const std::string_view top = namespace_of(path);
     const znode::Identities& ids = task_.reader.identities;
-    return (has_namespace(ids, top) && top != "/" && !is_reserved_znode(top, task_.auth.rights)) ||
+    return is_open_to_certificate(task_, top) ||
+           (has_namespace(ids, top) && top != "/" && !is_reserved_znode(top, task_.auth.rights)) ||
            (has_namespace(ids, access::all_namespaces) && path.starts_with(znode::quota_folder)) ||
            is_shared_with(task_, path, zkwire::perm::all & ~zkwire::perm::read);
   }
@@ -125,6 +130,9 @@ bool task_may_write(const zkwire::Request& request, const TaskView& task) {
 bool task_may_read(std::string_view path, const TaskView& task, const zkwire::AclList& acl) {
   const std::string_view rights = task.auth.rights;
   const std::string_view top = namespace_of(path);
+  if (is_open_to_certificate(task, top)) {
+    return true;
+  }
   return !path.starts_with(rights.substr(0, rights.rfind('.') + 1)) &&
          (has_namespace(task.reader.identities, top) || !task.quotas.is_private(top) ||
           names_task(acl, zkwire::perm::all, task.reader) ||
@@ -134,7 +142,7 @@ bool task_may_read(std::string_view path, const TaskView& task, const zkwire::Ac
 bool task_may_read(zkwire::OpCode op, ByteView body, const TaskView& task) {
   const Result<zkwire::Request> request = zkwire::decode_request_body(op, body);
   if (!request) {
-    return false;
+    return task.has_grant != nullptr;  // it fails as malformed
   }
   if (const auto* one = std::get_if<zkwire::PathWatchRequest>(&*request)) {
     // Recipes check each parent of a shared znode. The root lists the top-level ones anyway.

@@ -2,10 +2,12 @@
 //
 // Open znodes were protected by the need for a certificate, so an open ACL alone lets a task read,
 // but not write. A user with a ticket counts as a task of one namespace, or of all.
+// A user with a certificate is limited only in private namespaces, unless granted `change` there.
 //
 // Purity  Functions of their arguments.
 #pragma once
 
+#include <functional>
 #include <string_view>
 
 #include "coordination/coordinator/config/client_auth.h"
@@ -27,6 +29,8 @@ struct TaskView {
   znode::Reader reader;
   const ClientAuth& auth;
   const NamespaceQuotas& quotas;
+  // Set only for a user with a certificate: whether they may change a namespace.
+  std::function<bool(std::string_view top)> has_grant = {};
 };
 
 // Within its namespace's znode, or within one whose ACL lets it write by name.
