@@ -6,6 +6,8 @@
 #include <map>
 #include <set>
 
+#include "platform/access/limits.h"
+
 namespace synod::cli {
 
 std::vector<DefaultChange> changes_for_networks(const json::Value& apps) {
@@ -39,6 +41,24 @@ std::vector<DefaultChange> changes_for_networks(const json::Value& apps) {
           "{}: the networks {} are one network. Its apps keep running, but a new one cannot name "
           "a network until all use the same name",
           name_space, fmt::join(used, " and "))});
+    }
+  }
+  return changes;
+}
+
+std::vector<DefaultChange> changes_for_temporary_paths(const json::Value& apps) {
+  std::vector<DefaultChange> changes;
+  for (const json::Value& app : apps.items()) {
+    const json::Value& container = app["container"];
+    for (const json::Value& volume : container["volumes"].items()) {
+      const std::string_view path = volume["hostPath"].as_string();
+      if (container["docker"]["image"].is_null() && path.starts_with('/') &&
+          access::covers({"/tmp", "/var/tmp", "/dev/shm"}, path, false)) {
+        const std::string_view id = app["id"].as_string();
+        changes.push_back({fmt::format(
+            "{}: with access control, its next start needs: synod acl limit {} host_paths+={}", id,
+            access::top_of(id), path)});
+      }
     }
   }
   return changes;

@@ -11,6 +11,7 @@ namespace synod::cli {
 
 // Of the "apps" of GET /v2/apps.
 std::vector<DefaultChange> changes_for_networks(const json::Value& apps);
+std::vector<DefaultChange> changes_for_temporary_paths(const json::Value& apps);
 // Of access::state_quotas_route.
 std::vector<DefaultChange> changes_for_coordinators(const json::Value& quotas);
 

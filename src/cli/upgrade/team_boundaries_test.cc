@@ -24,6 +24,14 @@ TEST(TeamBoundaries, NameOpenProjectsAndNamespacesWithTwoNetworks) {
               ElementsAre(row("project /shop/old:"), row("/shop: the networks back and front")));
 }
 
+TEST(TeamBoundaries, NameVolumesInTemporaryDirectoriesWithoutAnImage) {
+  const json::Value apps = *json::parse(R"([
+    {"id": "/shop/a", "container": {"volumes": [{"hostPath": "/tmp/s"}, {"hostPath": "/tmpfs"}]}},
+    {"id": "/shop/b", "container": {"docker": {"image": "b"}, "volumes": [{"hostPath": "/tmp"}]}}
+  ])");
+  EXPECT_THAT(changes_for_temporary_paths(apps), ElementsAre(row("/shop/a:")));
+}
+
 TEST(TeamBoundaries, NamePrivateNamespacesWithDataAndEtcdPorts) {
   const json::Value quotas = *json::parse(R"({"open_etcd_ports": ["10.0.0.1"], "namespaces": {
     "/": {"admits_tasks": true, "private": true},
