@@ -53,6 +53,11 @@ class Steps(unittest.TestCase):
         for name, text in files.items():
             (self.work / path / name).write_text(text)
 
+    def test_only_root_reaches_the_mounted_volumes(self):
+        self.run_dir.parent.chmod(0o711)
+        self.device_step('record')
+        self.assertEqual(self.run_dir.parent.stat().st_mode & 0o777, 0o700)
+
     def test_a_failed_import_leaves_all_volumes_local(self):
         """Otherwise an app writes to a volume that a failover would leave behind."""
         for name in 'a', 'b':

@@ -17,6 +17,7 @@ synod_machines_test(replicated_failover 1200 TIMED env CHECKS=power_cut,partitio
 synod_machines_test(replicated_volumes 3600 TIMED HUNT ${system} ${replicated})
 synod_machines_test(drbd_trace 900 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/drbd_trace.py")
 synod_machines_test(replicated_disks 1800 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/replicated_disks.py")
+synod_machines_test(replicated_damage 2400 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/replicated_damage.py")
 synod_machines_test(replicated_nodes 1800 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/replicated_nodes.py")
 synod_machines_test(replicated_days 7200 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/replicated_days.py")
 synod_machines_test(replicated_many 3600 TIMED HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/replicated_many.py")

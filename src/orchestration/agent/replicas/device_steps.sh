@@ -20,7 +20,9 @@ load() {
 # In place and padded, so that it also works on a full disk.
 store() { printf "%-${3:-20}s\n" "$2" 1<>"$home/$1"; }
 
+# It is also the first step of an agent that starts.
 step_record() {
+  chmod 700 -- "${run%/*}" # an app may give its own directory any mode
   store record.json "${RECORD:?}" 4000
   store epoch "$EPOCH"
   sync -- "$home/record.json" "$home/epoch"
