@@ -4,9 +4,10 @@ import os
 import sys
 
 from machines import sandbox
-from machines.checks import demand
+from machines.checks import demand, eventually
 from machines.ledger import LABELS, Ledger
 
+DATA = '$(echo /var/lib/synod/agent/replicas/*/data)'
 FOLDER = '/var/lib/synod/agent/volumes/db'
 
 
@@ -26,7 +27,24 @@ def another_user(rig, db):
     demand('Permission denied' in done.stderr, f'it reads {path}: {done.stderr}')
 
 
-CHECKS = (another_user,)
+def trim(rig, db):
+    primary, standby = db.copies()
+    primary.shell('fstrim /run/drbd-synod/*/mount || true')
+    db.writes(primary)
+    for one in primary, standby:
+        demand((mib := int(one.shell(f'du -m {DATA}').split()[0])) >= 120, f'{one} reserves only {mib} MiB')
+
+
+def host_name(rig, db):
+    primary, standby = db.copies()
+    standby.shell('hostname renamed; drbdsetup disconnect $(cat /run/drbd-synod/*/connection) --force')
+    eventually(lambda: demand('cs:Connected' not in primary.read('/proc/drbd'), 'it stays connected'), 10, 0.1)
+    db.writes(primary)
+    eventually(lambda: demand('ds:UpToDate/UpToDate' in (said := primary.read('/proc/drbd')), said), 60)
+    db.copies()
+
+
+CHECKS = (another_user, trim, host_name)
 
 
 def test(rig, check):

@@ -115,6 +115,9 @@ step_attach() {
   register_handlers
   if has_logical_volume; then lvm lvchange --activate y -- "$volume"; fi
   data=$(loop_for "$home/data")
+  # A discard would give the file's reserved space back.
+  echo 0 >"/sys/block/${data##*/}/queue/discard_max_bytes" || true
+  [ -L "$home/data" ] || fallocate -l "$(stat -c %s -- "$home/data")" -- "$home/data" || true
   meta=$(losetup --find --show --nooverlap -- "$home/meta")
   drbdmeta "$minor" v08 "$meta" flex-external apply-al
   drbdsetup attach "$minor" "$data" "$meta" flexible --fencing=resource-and-stonith --on-io-error=detach \
@@ -206,6 +209,7 @@ endpoint() { case $1 in *:*) echo "ipv6:[$1]:$NUMBER" ;; *) echo "ipv4:$1:$NUMBE
 
 # A peer that answers pings but completes no write is dropped after ko-count times timeout: 12 s.
 step_connect() {
+  register_handlers # they fail under a former host name
   own=$(endpoint "$SELF") other=$(endpoint "$PEER")
   echo "$own $other" >"$run/connection"
   drbdsetup connect "$resource" "$own" "$other" --protocol=C --ping-int=1 --ping-timeout=20 --connect-int=3 \
