@@ -254,6 +254,22 @@ def compose_prints_logs_and_runs_commands(d: Day) -> None:
     once('down')
 
 
+def an_exit_is_seen_after_a_check_lost_its_runtime(d: Day) -> None:
+    """The check's process is then left to the executor, and the container cannot end until that is reaped."""
+    check = f'sleep 600.{os.getpid()}'
+    compose = d.compose('orphan', f"""services: {{a: {{image: box, {SERVER},
+        healthcheck: {{test: '[ -e /tmp/orphan ] && rm /tmp/orphan && exec {check}; true', interval: 1s}}}}}}""")
+    compose('up', '-d')
+    compose('exec', '-T', 'a', 'sh', '-c', 'echo >/tmp/orphan')
+
+    def pid_of(pattern: str) -> str:
+        return subprocess.run(['pgrep', '-f', pattern], capture_output=True, text=True, check=False).stdout.strip()
+    with open(f'/proc/{wait_for("the check", lambda: pid_of(f"^{check}$"))}/stat') as stat:
+        os.kill(int(stat.read().split()[3]), signal.SIGKILL)
+    d.make_exit('orphan/a.1', 5)
+    compose('down')
+
+
 def compose_builds_only_when_asked(d: Day) -> None:
     compose = d.compose('made', 'services: {a: {build: src}}')
     d.hub.write('made', {'src/Dockerfile': 'FROM box\nARG WORD=one\nENV WORD=$WORD\n'})
@@ -320,7 +336,8 @@ CHECKS = (exited_containers_are_started, a_server_that_stays_down_is_a_failure,
           only_compose_up_runs_a_migration_again, compose_file_selects_the_files,
           a_dockerfile_may_have_copy_link, a_missing_external_volume_is_named, compose_starts_and_lists_services,
           compose_stops_and_starts_services, compose_prints_logs_and_runs_commands, compose_builds_only_when_asked,
-          compose_prints_the_project, compose_rejects_the_rest_by_name, the_port_of_replicas_follows_a_new_address)
+          compose_prints_the_project, compose_rejects_the_rest_by_name, the_port_of_replicas_follows_a_new_address,
+          an_exit_is_seen_after_a_check_lost_its_runtime)
 
 
 def main() -> int:

@@ -1,6 +1,7 @@
 #include "platform/machine/processes.h"
 
 #include <signal.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -35,6 +36,17 @@ bool runs(const std::optional<ProcessStat>& stat) {
   return stat && stat->state != 'Z' && stat->state != 'X';
 }
 
+bool inherits_orphans() {
+  int is_subreaper = 0;
+  ::prctl(PR_GET_CHILD_SUBREAPER, &is_subreaper, 0, 0, 0);
+  return is_subreaper != 0 || ::getpid() == 1;
+}
+
+bool has_zombie_child() {
+  siginfo_t child{};
+  return ::waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT) == 0 && child.si_pid != 0;
+}
+
 // Shared by the watcher's Lane, which alone touches it but for the moving about, and the reaper.
 struct WatchState {
   ThreadLane* lane;
@@ -65,7 +77,7 @@ class Reaper {
  public:
   explicit Reaper(Log& log) : lane_("reaper", log), thread_([this] { lane_.run(); }) {
     ::pthread_setname_np(thread_.native_handle(), "reaper");
-    if (::getpid() == 1) {
+    if (inherits_orphans()) {
       lane_.post([this] { reap_orphans(); });
     }
   }
@@ -138,13 +150,13 @@ class Reaper {
     }
   }
 
-  // Process 1, as in a container, is given what all others leave behind. One that has just been
-  // started may not be known here yet: nobody is reaped at first sight.
+  // A container cannot end while one of its processes is our zombie, as after a failed `runc exec`.
+  // A child that has just been started may not be known here yet: nobody is reaped at first sight.
   void reap_orphans() {
     std::set<ports::ProcessId> seen;
-    for (const std::int64_t pid : all_pids()) {
+    for (const std::int64_t pid : has_zombie_child() ? all_pids() : std::vector<std::int64_t>()) {
       const auto stat = stat_of(pid);
-      if (!stat || stat->state != 'Z' || stat->parent != 1) {
+      if (!stat || stat->state != 'Z' || stat->parent != ::getpid()) {
         continue;
       }
       const ports::ProcessId id{pid, stat->start_time};

@@ -375,6 +375,16 @@ TEST_F(ProcessesTest, who_is_left_to_us_and_has_ended_is_a_child_too) {
   ::prctl(PR_SET_CHILD_SUBREAPER, 0, 0, 0, 0);
 }
 
+// Its zombie would keep the first process of its PID namespace from ending.
+TEST_F(ProcessesTest, a_subreaper_reaps_an_orphan_that_nobody_watches) {
+  ASSERT_EQ(::prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0), 0);
+  ASSERT_TRUE(start(shell("sleep 100 >/dev/null & echo $!")));
+  const std::int64_t pid = std::stol(finish());
+  ASSERT_EQ(::kill(static_cast<pid_t>(pid), SIGTERM), 0);
+  EXPECT_TRUE(real.eventually([&] { return !stat_of(pid).has_value(); }));
+  ::prctl(PR_SET_CHILD_SUBREAPER, 0, 0, 0, 0);
+}
+
 TEST_F(ProcessesTest, a_pid_with_another_start_time_is_somebody_else) {
   ASSERT_TRUE(start(shell("exec sleep 100")));
   real.on_lane([&] {
