@@ -74,6 +74,7 @@ class NodeUpkeep::Renewal {
                       role->follow(master);
                     }
                     named_ = master_ = master;
+                    refused_until_ = {};
                     ask_after(Duration());
                   })
                   .value_or(nullptr);
@@ -94,6 +95,11 @@ class NodeUpkeep::Renewal {
     }
     // Read once: agents of one machine share the file, and another may replace it at any time.
     const std::string own = read_content(tls_.certificate_path).value_or("");
+    // A refusal holds for one certificate: an expired one is replaced by another way meanwhile.
+    if (std::exchange(presented_, own) == own && lane_.now() < refused_until_) {
+      return ask_after(renewal_retry);
+    }
+    refused_until_ = {};
     auto chain = machine::certificates_in(own);
     if (chain.empty()) {  // not PEM
       chain =
@@ -145,7 +151,10 @@ class NodeUpkeep::Renewal {
       } else if (!new_key_.empty()) {
         lane_.log().warning("tls", "the certificate was not renewed: {}", answer->body);
       }
-      return status == 404 || status == 403 ? renewal_retry_unsupported : renewal_retry;
+      if (status == 404 || status == 403) {
+        refused_until_ = lane_.now() + renewal_retry_unsupported;
+      }
+      return renewal_retry;
     }
     const json::Value body = json::parse(answer->body).value_or({});
     const Duration usual = std::max(Duration::millis(body["next_ms"].as_int()), renewal_retry);
@@ -211,6 +220,8 @@ class NodeUpkeep::Renewal {
   bool is_unnamed_ = false;
   std::vector<std::string> names_;
   Instant claim_at_;
+  std::string presented_;  // the file at the last request
+  Instant refused_until_;
   std::string new_key_;  // of the request under way
   std::string problem_;
   std::string unchanged_by_;  // the file and the trust that last needed no update
