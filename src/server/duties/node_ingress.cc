@@ -268,7 +268,7 @@ class NodeIngress final : public NodeDuty {
     cut_off_.on_tick(heard.is_claimed, !heard.holders.empty());
     const bool yielded = std::exchange(yields_, arp_ && cut_off_.must_yield());
     if (yields_) {
-      const std::ofstream touched(cut_off_file);
+      touch(cut_off_file, node_.lane.wall());
       arp_->probe();
     } else if (yielded) {
       std::remove(cut_off_file);

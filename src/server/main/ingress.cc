@@ -158,7 +158,7 @@ void keep_beating(ports::Lane& lane, ports::Scope& scope, ingress::Server& serve
     std::rename((file + ".new").c_str(), file.c_str());
   }
   if (server.is_ready()) {
-    const std::ofstream listening(given.run_dir + "/listening");
+    touch(given.run_dir + "/listening", lane.wall());
     if (given.ip == "0.0.0.0" || given.ip == "::") {
       const std::ofstream heartbeat(given.run_dir + "/heartbeat");
     }

@@ -1,6 +1,7 @@
 #include "server/session/stale_mark.h"
 
 #include <sys/stat.h>
+#include <utime.h>
 
 #include <cstdio>
 #include <cstdlib>
@@ -32,12 +33,18 @@ void StaleMark::look() {
       std::remove(path.c_str());
     }
   } else if (++misses_ > looks_until_stale) {
-    const std::ofstream touched(path);
+    touch(path, lane_.wall());
   }
 }
 
 bool has_stale_mark(const std::string& work_dir, WallTime now) {
   return is_recently_touched(work_dir + stale_mark_file, now);
+}
+
+void touch(const std::string& path, WallTime now) {
+  const std::ofstream created(path);
+  const utimbuf times{.actime = now.millis / 1000, .modtime = now.millis / 1000};
+  ::utime(path.c_str(), &times);
 }
 
 bool is_recently_touched(const std::string& path, WallTime now) {

@@ -30,7 +30,8 @@ class StaleMark {
 };
 
 bool has_stale_mark(const std::string& work_dir, WallTime now);
-// Of any file that is used so.
+// For any file that is used so. Its time is that of the clock which the reader compares it with.
+void touch(const std::string& path, WallTime now);
 bool is_recently_touched(const std::string& path, WallTime now);
 
 }  // namespace synod::cli
