@@ -43,7 +43,7 @@ KINDS = {
     'paths': lambda n: {'labels': {'ingress': items(f'p{n}/%d', 900_000)}},
     'wildcards': lambda n: {'labels': {'ingress': items(f'*.%d.w{n}', 900_000)}},
     'labels': lambda n: {'labels': {'ingress': items(f'%d.l{n}', 800_000),
-                                    **{f'ingress.{i}': '' for i in range(1999)}}},
+                                    **{f'ingress.other/{i}': '' for i in range(1999)}}},
     'groups': lambda n: {'labels': {'HAPROXY_0_VHOST': items(f'%d.g{n}', 20_000), 'HAPROXY_0_PATH': '/a,/b',
                                     'HAPROXY_GROUP': items('%d', 20_000) + ',external'}},
     'names': lambda n: {'labels': {'discovery.names': items('n%d:a', 900_000), 'discovery.isolated': 'true'}},

@@ -382,6 +382,7 @@ class Containers(Apps):
         self.submit('shop/fails', container=self.boxed(docker={'image': image}), cmd='echo its reason; exit 1')
         self.explains('shop/fails', 'last log line: its reason')
         expect(self.printed('shop/plain'), [user] * 3)
+        self.olga.run('rights', 'limit', '/shop', f'host_paths+={foreign}')
         self.submit('shop/through', cmd=STAY, files=[{'path': 'out/file', 'content': 'mine\n'}],
                     container={'type': 'MESOS',
                                'volumes': [{'containerPath': 'out', 'hostPath': foreign, 'mode': 'RW'}]})
