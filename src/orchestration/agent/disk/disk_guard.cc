@@ -14,9 +14,9 @@ namespace {
 
 constexpr std::int64_t gib = std::int64_t{1} << 30U;
 constexpr std::int64_t fastest_bytes_per_ms = 8 << 20;
-constexpr std::int64_t sample_period_min_ms = 50;
+constexpr std::int64_t fastest_inodes_per_ms = 200;
+constexpr std::int64_t sample_period_min_ms = 4;
 constexpr std::int64_t sample_period_max_ms = 250;
-constexpr Duration last_space_sample_period = Duration::millis(10);
 // Its files may go with its tasks, which would then restart and fill the disk again.
 constexpr Duration ban_time = Duration::seconds(600);
 // Over a longer time, a database's overwrites would explain any loss.
@@ -56,13 +56,11 @@ bool has_changed(const ports::Space& now, const ports::Space& then) {
 
 // The fastest disk cannot fill an eighth of what is free between two samples.
 Duration sample_period(const ports::Space& space) {
-  if (free_bytes(space) < reserve_bytes(space) / 4) {
-    return last_space_sample_period;
+  std::int64_t full_in_ms = free_bytes(space) / fastest_bytes_per_ms;
+  if (space.total_files > 0) {  // btrfs has no fixed number
+    full_in_ms = std::min(full_in_ms, free_inodes(space) / fastest_inodes_per_ms);
   }
-  return Duration::millis(free_inodes(space) < 2 * reserve_inodes(space)
-                              ? sample_period_min_ms
-                              : std::clamp(free_bytes(space) / 8 / fastest_bytes_per_ms,
-                                           sample_period_min_ms, sample_period_max_ms));
+  return Duration::millis(std::clamp(full_in_ms / 8, sample_period_min_ms, sample_period_max_ms));
 }
 
 // "/shop" of "shop" and "/shop"; empty for what belongs to no team.
@@ -271,6 +269,11 @@ void DiskGuard::update_writers() {
   }
   for (Account& account : accounts_) {
     account.ledger.keep_writers(writers);
+    for (const auto& [name, container] : containers_) {
+      if (container.seen_at != now) {
+        account.ledger.end_writer(name);
+      }
+    }
   }
 }
 

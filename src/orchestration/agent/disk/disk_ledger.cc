@@ -38,6 +38,11 @@ void DiskLedger::set_space(std::int64_t free, std::int64_t reserve, Instant now)
     if (free > reserve / 2) {
       share.limit = -1;
     }
+    // It has not caused the change, and measuring it would delay the measurement of who has.
+    if (free < reserve && share.is_idle && !share.is_measuring && share.limit < 0 &&
+        share.added <= reserve / 10) {
+      share.measured.free = free;
+    }
   }
   free_ = free;
   reserve_ = reserve;
@@ -98,6 +103,7 @@ void DiskLedger::add_writer(const std::string& writer, const std::string& name_s
   if (is_new) {
     share.measured = {now_, free_};
   }
+  share.is_idle = false;
   for (const Path& path : paths) {
     if (own.paths.insert(path.name).second && !share.directories.contains(path.name) &&
         (!path.is_reused || claim(name_space, path.name))) {
@@ -110,6 +116,12 @@ void DiskLedger::add_writer(const std::string& writer, const std::string& name_s
 
 void DiskLedger::keep_writers(const std::set<std::string>& writers) {
   std::erase_if(writers_, [&](const auto& one) { return !writers.contains(one.first); });
+}
+
+void DiskLedger::end_writer(const std::string& writer) {
+  if (const auto own = writers_.find(writer); own != writers_.end()) {
+    own->second.has_ended = true;
+  }
 }
 
 bool DiskLedger::is_measured(const std::string& writer) const {
@@ -145,6 +157,9 @@ DiskLedger::Sizes DiskLedger::begin_measurement(const std::string& name_space) {
   Share& share = shares_.at(name_space);
   share.is_measuring = true;
   share.measures_all = is_outdated(share);
+  share.is_idle = share.measures_all && std::ranges::none_of(writers_, [&](const auto& one) {
+                    return one.second.name_space == name_space && !one.second.has_ended;
+                  });
   share.has_unmeasured = false;
   share.begun = {now_, free_, share.estimate};
   Sizes paths;
@@ -182,6 +197,7 @@ DiskLedger::Stops DiskLedger::record(const std::string& name_space, const Sizes&
   Share& share = shares_.at(name_space);
   share.is_measuring = false;
   if (sizes.empty() && !share.directories.empty()) {
+    share.is_idle = false;
     return {};
   }
   Sizes growth;

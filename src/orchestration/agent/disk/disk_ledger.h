@@ -42,6 +42,8 @@ class DiskLedger {
   void add_writer(const std::string& writer, const std::string& name_space,
                   const std::vector<Path>& paths);
   void keep_writers(const std::set<std::string>& writers);
+  // It writes no more, but is still stopped for what it has written.
+  void end_writer(const std::string& writer);
   bool is_measured(const std::string& writer) const;
 
   // The namespaces that have new paths, or since whose measurement the free space has changed.
@@ -69,6 +71,7 @@ class DiskLedger {
     std::set<std::string> paths = {};
     std::int64_t growth = 0;  // in its namespace's `interval`
     std::int64_t estimate = 0;
+    bool has_ended = false;
   };
   struct Moment {
     Instant at;
@@ -86,6 +89,7 @@ class DiskLedger {
     bool has_unmeasured = false;
     bool is_measuring = false;
     bool measures_all = false;
+    bool is_idle = false;     // it has had no writer since `begun`
     std::int64_t left = -1;   // free after the last measurement, if it had taken much of the loss
     std::int64_t limit = -1;  // of `added`, since it took much of the last space at once
     bool is_limit_estimated = false;

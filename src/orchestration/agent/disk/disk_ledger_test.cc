@@ -53,6 +53,18 @@ TEST_F(LowDisk, the_task_that_runs_away_stops_and_not_the_largest) {
   EXPECT_EQ(write({{"shop/web", 500}}), "shop/web;");
 }
 
+TEST_F(LowDisk, a_namespace_without_writers_is_not_measured_for_what_others_write) {
+  ledger.end_writer("pay/db");
+  change({{"pay/db", 100}, {"shop/leak", 1000}});
+  EXPECT_EQ(ledger.due(), (std::vector<std::string>{"pay", "shop"}));
+  write({});
+  change({{"shop/leak", 1000}});
+  EXPECT_EQ(ledger.due(), std::vector<std::string>{"shop"});
+  write({});
+  ledger.add_writer("pay/next", "pay", {{"pay/db", false, true}});
+  EXPECT_EQ(write({{"pay/db", 5000}}), "pay/db;pay/next;");
+}
+
 TEST_F(LowDisk, the_files_of_an_ended_task_count_until_they_are_removed) {
   ledger.keep_writers({"pay/db"});
   EXPECT_EQ(write({{"shop/leak", 6000}}), "");

@@ -142,10 +142,8 @@ std::optional<Writes> writes_of(ports::Disk& disk, ports::Processes& processes,
           at == Bytes::npos ? 0 : leading_number(io.substr(at + field.size()));
       Writes& all = writes ? *writes : writes.emplace();
       all.bytes += bytes;
-      if (bytes > 0) {
-        if (const auto process = processes.find(pid); process) {
-          all.processes.push_back(*process);
-        }
+      if (const auto process = processes.find(pid); process) {
+        all.processes.push_back(*process);
       }
     }
   }

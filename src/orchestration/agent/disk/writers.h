@@ -23,7 +23,7 @@ std::vector<DiskLedger::Path> written_paths(const containerizer::Options& option
 void add_sizes(std::string_view output, DiskLedger::Sizes& sizes);
 struct Writes {
   std::int64_t bytes = 0;
-  std::vector<ports::ProcessId> processes;  // that have written any
+  std::vector<ports::ProcessId> processes;  // all: one that only creates files writes no bytes
 };
 // By its processes and the children that they have waited for, to any disk; nullopt if it has no
 // processes. A journal Lane's business.
