@@ -79,7 +79,7 @@ TEST_F(VolumeBindings, a_client_cannot_start_a_service_on_a_superseded_copy) {
 }
 
 TEST_F(VolumeBindings, constraints_win_with_a_warning_unless_the_data_is_the_apps_own) {
-  for (const App& own : {writer("db"), database("sql")}) {
+  for (const App& own : {writer("db"), database("sql"), with_directory(1)}) {
     start(on("a3", own));
     erase(own.name);
     start(on("a1", own));

@@ -388,6 +388,14 @@ std::string why_starts_empty(const Core& core, const App& app) {
   for (const std::string& name : named_volumes_of(app)) {
     written.push_back(live_copies(core, app, name));
   }
+  for (const volumes::Claim& claim : recorded_claims(app)) {
+    if (claim.kind == volumes::Kind::directory) {
+      // Unlike a named volume, the directory of another app is no copy of its own.
+      std::erase_if(written.emplace_back(live_copies(core, app, claim.name)), [&](const auto* one) {
+        return !std::ranges::contains(one->users, app.name, volumes::app_of);
+      });
+    }
+  }
   if (const volumes::Volume* own = image_volume_of(core, app, 1)) {
     written.push_back({own});
   }
@@ -400,7 +408,8 @@ std::string why_starts_empty(const Core& core, const App& app) {
         })) {
       const volumes::Volume& data = **own;
       return "/" + app.name + " would start without its data, because its constraints exclude " +
-             data.node.name + ". First run `synod volume move " + data.name +
+             data.node.name + ". First run `synod volume move " +
+             (data.kind == volumes::Kind::directory ? "--host-paths " + data.id : data.name) +
              " NODE`, or discard the data: `synod volume rm " + data.name + " --agent " +
              data.node.name + " --yes`";
     }
