@@ -1,5 +1,5 @@
 # No failover or command parts a service or a cluster from its data.
-foreach(name surviving_data forgotten_moves host_data volume_catalog image_volumes)
+foreach(name surviving_data forgotten_moves host_data volume_catalog image_volumes host_disks)
   synod_machines_test(${name} 900 ${system} "${CMAKE_CURRENT_LIST_DIR}/${name}.py")
 endforeach()
 synod_system_test(system_volume_rollback 200 ${system} "${CMAKE_CURRENT_LIST_DIR}/volume_rollback.py" --synod $<TARGET_FILE:synod>)

@@ -16,9 +16,27 @@ enter() {
   fi
 }
 
+# $1 the path. Without its file system it is a bare directory (containerizer/volumes/mount_points.h).
+refuse_if_not_mounted() {
+  note=$work/meta/mount_points/$(printf %s "$1" | sha256sum | cut -d' ' -f1)
+  [ ! -s "$note" ] || mountpoint -q -- "$(cat -- "$note")" ||
+    fail "$(cat -- "$note") is not mounted, and has the data of $1. If that is lost for good, delete $note on this node"
+}
+
+# The current directory is a mount point, whose entries are to be renamed.
+refuse_if_entry_is_mounted() {
+  findmnt --list --noheadings --output TARGET --submounts --mountpoint "$(pwd -P)" | {
+    read -r top
+    while read -r below; do
+      [ "${below%/*}" != "$top" ] || fail "$below is a mount point within another: unmount it for this command"
+    done
+  } || exit
+}
+
 # $1 the path, $2 the part of it in which links are trusted, $3 set if missing parents are made.
 # Sets `name` and `path`.
 enter_parent() {
+  refuse_if_not_mounted "$1"
   path=$(realpath -m -- "$2")
   path=${path%/}${1#"${2%/}"}
   case $work/ in "$path"/*) fail "$1 contains the agent's work directory" ;; esac
@@ -57,6 +75,7 @@ commit_directory() {
   if [ -d "./$name" ] && mountpoint -q -- "./$name"; then
     is_mount=1 staged=.synod$4
     enter "$name"
+    refuse_if_entry_is_mounted
   fi
   mkdir -m 700 -- "$staged" || exit
   enter "$staged"

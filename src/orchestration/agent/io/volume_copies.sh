@@ -94,11 +94,12 @@ check_private() {
 
 # $1 and $2 as for enter_parent, $3 the suffix of the copy, $4 as for stage_volume.
 stage_directory() {
+  upload=$work/$4 new=new
+  [ -z "$4" ] || trap 'rm -rf --one-file-system -- "$upload"' EXIT
   enter_copies "$1" "$2" "$4" "$3"
+  [ -z "$is_mount" ] || refuse_if_entry_is_mounted
   [ ! -e "$copy" ] || return 0
   [ -n "$4" ] || fail "$1$3 has been removed"
-  upload=$work/$4 new=new
-  trap 'rm -rf --one-file-system -- "$upload"' EXIT
   mkdir -m 700 -- ".synod$3" || exit
   enter ".synod$3"
   check_private .
@@ -122,6 +123,16 @@ move_entries() {
   sync -f .
 }
 
+# $1 the suffix of this swap. Another may have been given up while it set the entries aside.
+put_back_entries() {
+  for part in .synod@*/part; do
+    if [ -d "$part" ] && [ "$part" != ".synod$1/part" ]; then
+      check_private "${part%/*}"
+      find "$part" -mindepth 1 -maxdepth 1 -exec mv -n -t . -- {} +
+    fi
+  done
+}
+
 # $1 to $3 as for stage_directory, $4 the suffix that the directory gets, $5 set if it must have
 # existed. Without $4, one that exists stays. Prints whether it is kept.
 swap_directory() {
@@ -130,6 +141,7 @@ swap_directory() {
   enter_copies "$1" "$2" '' "$3"
   kept=./$name$4
   [ -z "$is_mount" ] || kept=.synod$4/old
+  [ -z "$is_mount" ] || [ -e "$kept" ] || put_back_entries "$4"
   if [ -z "$4" ] && { [ -n "$is_mount" ] || [ -e "./$name" ]; }; then
     rm -rf --one-file-system -- "$copy" ".synod$3"
   elif [ ! -e "$copy" ]; then

@@ -1,0 +1,120 @@
+#!/usr/bin/env python3
+"""A host path on a disk of its own: no backup, move or restore takes the bare directory for its data."""
+import json
+import re
+import sys
+
+from image_volumes import with_host_path
+from machines import restic_server, sandbox
+from machines.checks import demand, eventually
+from volume_catalog import has, holds, write
+
+HOLDS = {'cmd': 'trap "while [ -e /data/hold ]; do sleep 0.2; done; exit" TERM; sleep 9999 & wait',
+         'taskKillGracePeriodSeconds': 120}
+MOUNT = 'mount --bind /srv/platter /srv/disk'
+FILES = '/data/a /data/photos/f /data/z'
+
+
+def on(node, app):
+    return {**app, 'constraints': [['hostname', 'IS', node]]}
+
+
+def enable_backups(rig):
+    url = restic_server.serve(rig).url
+    rig.laptop.shell(f'openssl rand -hex 24 >pw; synod backups enable {url} --password-file pw', timeout=400)
+
+
+def set_up(rig):
+    rig.synod('acl limit /shop host_paths+=/srv/disk:own')
+    rig[2].shell(f'mkdir -p /srv/disk /srv/photos /srv/platter/photos; chmod -R 777 /srv/p*; {MOUNT}')
+    app = with_host_path('/shop/files', '/srv/disk', **HOLDS)
+    rig.apply(on('h2', app))
+    rig.apply({**app, 'constraints': []})
+    write(rig, 'shop/files', 'one', FILES)
+    enable_backups(rig)
+
+
+def without_its_disk(rig, words):
+    """The command fails, and the app has its data once the disk is back."""
+    rig.synod('stop shop/files')
+    rig[2].shell('umount /srv/disk')
+    out = rig.laptop.attempt(f'synod {words}', timeout=200)
+    rig[2].shell(MOUNT)
+    rig.synod('start shop/files')
+    return out.stdout + out.stderr
+
+
+def the_bare_directory_is_not_backed_up(rig):
+    said = without_its_disk(rig, 'backups now')
+    write(rig, 'shop/files', 'two', FILES)
+    rig.synod('backups restore shop/files --yes', timeout=200)
+    holds(rig, 'shop/files', 'one', FILES)
+    has(said, '/srv/disk is not mounted')
+
+
+def it_is_not_restored(rig):
+    said = without_its_disk(rig, 'backups restore shop/files --backup 1 --yes')
+    demand(not (found := rig[2].shell('unshare -m sh -c "umount /srv/disk; ls -A /srv/disk"')), f'it has {found}')
+    has(said, '/srv/disk is not mounted')
+
+
+def it_is_not_moved(rig):
+    write(rig, 'shop/files', 'one', FILES)
+    said = without_its_disk(rig, 'volume move shop/files h1 --host-paths --yes')
+    holds(rig, 'shop/files', 'one', FILES)
+    has(said, '/srv/disk is not mounted')
+
+
+def a_disk_within_a_disk_is_not_torn(rig):
+    """Both the host path and one of its entries are mount points, so that entry cannot be set aside."""
+    def stopped(script):
+        rig.synod('stop shop/files')
+        rig[2].shell(script)
+        rig.synod('start shop/files')
+    stopped('mount --bind /srv/photos /srv/disk/photos')
+    write(rig, 'shop/files', 'three', FILES)
+    rig.synod('volume backup shop/files files.tar')
+    write(rig, 'shop/files', 'four', FILES)
+    said = rig.synod('volume restore shop/files files.tar --yes', code=1)
+    has(said, '/srv/disk/photos is a mount point within another')
+    holds(rig, 'shop/files', 'four', FILES)
+    stopped('umount /srv/disk/photos')
+    rig.synod('volume restore shop/files files.tar --yes')
+    holds(rig, 'shop/files', 'three', FILES)
+
+
+def a_swap_that_fails_is_undone(rig):
+    """An entry becomes a mount point after the upload, while the app stops."""
+    write(rig, 'shop/files', 'five', f'{FILES} /data/hold')
+    rig.laptop.shell('(synod volume restore shop/files files.tar --yes || touch failed) >said 2>&1 &')
+    eventually(lambda: has(str(rig.ask('status')), 'suspended for the volume restore'))
+    rig[2].shell('mount --bind /srv/photos /srv/disk/photos; rm /srv/disk/hold')
+    said = eventually(lambda: rig.laptop.shell('cat said; test -e failed'))
+    rig[2].shell('umount /srv/disk/photos')
+    rig.laptop.shell(re.search(r'synod volume restore --yes --undo \w+', said)[0])
+    holds(rig, 'shop/files', 'five', FILES)
+
+
+def a_new_app_is_not_kept_from_it(rig):
+    rig.synod('acl limit /shop host_paths+=/srv/own:own')
+    app = with_host_path('/shop/own', '/srv/own', cpus=0.05, mem=64)
+    rig.apply(on('h2', app))
+    write(rig, 'shop/own', 'one')
+    rig.synod('delete shop/own')
+    rig.laptop.write('/srv/own.json', json.dumps(on('h1', app)))
+    refusal = ' '.join(rig.synod('apply /srv/own.json', code=2).split())
+    rig.laptop.shell(refusal.split('`')[1].replace('NODE', 'h1'))
+    rig.apply(on('h1', app))
+    holds(rig, 'shop/own', 'one')
+
+
+def test(rig, check):
+    rig.up(control=1, workers=1)
+    set_up(rig)
+    for part in (it_is_not_restored, the_bare_directory_is_not_backed_up, a_disk_within_a_disk_is_not_torn,
+                 a_swap_that_fails_is_undone, it_is_not_moved, a_new_app_is_not_kept_from_it):
+        check(part.__name__.replace('_', ' '), part, rig)
+
+
+if __name__ == '__main__':
+    sys.exit(sandbox.main(test))
