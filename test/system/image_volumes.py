@@ -85,6 +85,18 @@ def it_moves_with_its_app(rig):
     holds(rig, 'shop/sql', 'one', '/data/f /more/f')
 
 
+def its_backup_fits_other_instances(rig):
+    """The volumes have other names there, and neither is the only one."""
+    rig.apply(store('/shop/copy', 'store:next', instances=2), user='ann')
+    rig.synod('volume restore shop/copy.2 sql.tar --yes')
+    holds(rig, 'shop/copy.2', 'one', '/data/f /more/f')
+    write(rig, 'shop/copy.2', 'two', '/more/f')
+    rig.synod('volume backup shop/copy.2 copy.tar; synod volume restore shop/copy.1 copy.tar --yes')
+    holds(rig, 'shop/copy.1', 'one')
+    holds(rig, 'shop/copy.1', 'two', '/more/f')
+    rig.synod('delete shop/copy')
+
+
 def it_is_removed_with_its_app(rig):
     rig.synod('stop top; synod volume rm top --yes; synod start top')
     demand('f' not in rig.synod("exec top -- sh -c 'ls /data'").split(), '`volume rm` has left the data')
@@ -199,9 +211,10 @@ def all_data_is_listed(rig):
 def test(rig, check):
     push_images(rig)
     rig.up(control=1, workers=1)
-    for part in (it_outlives_every_change, it_moves_with_its_app, it_is_removed_with_its_app, a_service_waits_for_it,
-                 a_pod_keeps_its_data, caches_and_runs_leave_nothing, interchangeable_instances_write_only_caches,
-                 a_late_mount_is_awaited, replicas_wait_for_their_host_paths, all_data_is_listed):
+    for part in (it_outlives_every_change, it_moves_with_its_app, its_backup_fits_other_instances,
+                 it_is_removed_with_its_app, a_service_waits_for_it, a_pod_keeps_its_data,
+                 caches_and_runs_leave_nothing, interchangeable_instances_write_only_caches, a_late_mount_is_awaited,
+                 replicas_wait_for_their_host_paths, all_data_is_listed):
         check(part.__name__.replace('_', ' '), part, rig)
 
 

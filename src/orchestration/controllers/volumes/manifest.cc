@@ -18,6 +18,11 @@ const json::Value* saved_with(const std::vector<const json::Value*>& saved, cons
   return found == saved.end() || value.empty() ? nullptr : *found;
 }
 
+// Of an anonymous volume: the part of its name that stands for its path in the container.
+std::string_view path_in_name(std::string_view name) {
+  return name.substr(std::min(name.find(".anonymous."), name.size()));
+}
+
 }  // namespace
 
 const json::Value* saved_volume(const Situation& situation, std::uint32_t number,
@@ -58,6 +63,15 @@ const json::Value* saved_volume(const Situation& situation, std::uint32_t number
   }
   if (of_set != nullptr || of_name.size() == 1) {
     return of_set != nullptr ? of_set : of_name.front();
+  }
+  // The backup may be of another instance or app, but gives none the data of a companion.
+  for (const json::Value* one : of_kind) {
+    const std::string_view name = (*one)["name"].as_string();
+    if (volume.is(volumes::Kind::anonymous) && path_in_name(name) == path_in_name(volume.name) &&
+        volume.mounted_by == situation.target.name_of(number) &&
+        !std::ranges::contains(set.volumes, name, &AppVolume::name)) {
+      return one;
+    }
   }
   // The only one of its kind may have had another name, unless the backup is of a part of a
   // project.
