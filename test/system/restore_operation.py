@@ -4,6 +4,7 @@ import sys
 
 from machines import faults, restic_server, sandbox
 from machines.checks import demand, eventually
+from volume_catalog import app, holds
 
 INSTANCES = 'shop/db.1', 'shop/db.2'
 APP = {'id': '/shop/db', 'instances': 2, 'taskKillGracePeriodSeconds': 120,
@@ -125,6 +126,40 @@ def znodes_go_back_without_any_volume(rig):
     have(rig, 'second', 'second')
 
 
+def remove_notes(rig, name):
+    rig.synod(f'delete {name}; synod volume rm notes --agent h1 --yes')
+
+
+def notes(name):
+    return app(f'/{name}', 'notes:/data', constraints=[['hostname', 'IS', 'h1']])
+
+
+def an_app_that_is_created_again_chooses_its_backup(rig):
+    """The newest one is of its empty volume."""
+    rig.apply(notes('shop/notes'), user='ann')
+    inside(rig, 'shop/notes', 'echo precious >/data/f')
+    rig.synod('backups now', timeout=300)
+    remove_notes(rig, 'shop/notes')
+    rig.apply(notes('shop/notes'), user='ann')
+    rig.synod('backups now', timeout=300)
+    refusal = rig.synod('backups restore shop/notes --yes', user='ann', code=2, timeout=200)
+    before = re.search(r'from before, add (--backup \w+)', refusal)[1]
+    rig.synod(f'backups restore shop/notes --yes {before}', user='ann', timeout=200)
+    holds(rig, 'shop/notes', 'precious')
+
+
+def an_undo_spares_the_volume_of_another_team(rig):
+    """It has got the name since."""
+    printed = rig.synod('volume backup shop/notes n.tar; synod volume restore shop/notes n.tar --yes', user='ann')
+    remove_notes(rig, 'shop/notes')
+    rig.apply(notes('pay/notes'), user='pia')
+    inside(rig, 'pay/notes', 'echo own >/data/f')
+    for user in 'ann', 'root':
+        rig.laptop.shell(re.search(r'to go back: (.*)', printed)[1], user, code=1)
+    holds(rig, 'pay/notes', 'own')
+    remove_notes(rig, 'pay/notes')
+
+
 def only_the_lost_replica_goes_back(rig):
     """The node then returns with newer data, which the undo brings to the instance."""
     write(rig, 'fourth')
@@ -170,6 +205,8 @@ def test(rig, check):
     check('an interruption loses no znodes and keys', an_interruption_loses_no_znodes_and_keys, rig, first)
     check('they expire with the volumes', they_expire_with_the_volumes, rig)
     check('znodes go back without any volume', znodes_go_back_without_any_volume, rig)
+    check('an app that is created again chooses its backup', an_app_that_is_created_again_chooses_its_backup, rig)
+    check('an undo spares the volume of another team', an_undo_spares_the_volume_of_another_team, rig)
     check('only the lost replica goes back', only_the_lost_replica_goes_back, rig)
     check('a restored cluster goes on to its volumes', a_restored_cluster_goes_on_to_its_volumes, rig, repository)
 

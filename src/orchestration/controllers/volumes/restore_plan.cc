@@ -122,6 +122,14 @@ std::string stored_path(const AgentFacts& agent, const std::string& path,
   return found.size() == 1 ? found.front() : "";
 }
 
+// Its name was free after a removal. An administrator's swap does not compare namespaces.
+bool is_taken_by_another(const Situation& situation, const Operation& restore, const Part& part) {
+  const volumes::Volume* known = situation.core.volumes().find({part.to_agent, part.name});
+  return part.kind == "named" && known != nullptr && !part.name_space.empty() &&
+         !known->name_space.empty() && known->name_space != part.name_space &&
+         !volumes::is_visible(*known, restore.place);
+}
+
 // Nothing has moved the volume away since the restore.
 bool is_still_there(const Situation& situation, const Part& part) {
   if (part.is_in_catalog()) {
@@ -194,7 +202,8 @@ Status add_undone_part(const Situation& situation, const Operation& restore, Par
   if (!situation.facts.is_reachable(part.to_agent)) {
     return Error{ErrorCode::unreachable, node + " is not available"};
   }
-  if (!restore.failure && !is_still_there(situation, part)) {
+  if ((!restore.failure && !is_still_there(situation, part)) ||
+      is_taken_by_another(situation, restore, part)) {
     return Error{ErrorCode::busy,
                  fmt::format("{} has been moved from {} or removed since. What was set aside is "
                              "still there: synod volume ls",
