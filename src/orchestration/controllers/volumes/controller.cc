@@ -8,6 +8,7 @@
 #include "orchestration/controllers/volumes/adoption.h"
 #include "orchestration/controllers/volumes/other_writers.h"
 #include "orchestration/controllers/volumes/shares.h"
+#include "orchestration/services/core/storage/unknown_volumes.h"
 #include "orchestration/services/records/record_nodes.h"
 #include "platform/access/limits.h"
 #include "platform/base/check.h"
@@ -65,6 +66,7 @@ void Controller::lead(operations::Store& store, const Bytes& stored) {
     if (operation.step != Step::done) {
       running.push_back(id);
       runs_[id] = std::make_unique<Run>(agents_, operation, lane_.now());
+      runs_[id]->is_inherited = true;
       lock_volumes(operation, view_of(core_, operation));
     }
   }
@@ -219,6 +221,7 @@ operations::Decision Controller::decide(const std::string& id,
   view.client_silent = run.is_exchanging ? Duration() : lane_.now() - run.client_at;
   view.wall_ms = lane_.wall().millis;
   view.outcomes = progress.outcomes;
+  view.may_be_outdated = run.is_inherited && !core::awaited_nodes(core_).empty();
   lock_volumes(operation, view);
   const Decision next = volume_ops::decide(operation, view);
   run.waits_for = next.waits_for;

@@ -65,6 +65,7 @@ class Controller final : public operations::Controller {
     std::size_t next = 0;  // the part that its client exchanges
     std::string waits_for;
     bool holds_volumes = false;
+    bool is_inherited = false;  // from an earlier leader
   };
 
   operations::Decision decide(const std::string& id, const operations::Progress& progress) override;

@@ -73,7 +73,10 @@ class Decider {
       : operation_(stored), view_(view), app_(view.app) {}
 
   Decision decide() {
-    if (needs_client(operation_) && view_.client_silent > client_timeout) {
+    if (view_.may_be_outdated && operation_.step < Step::resuming) {
+      // It may have ended long ago, and would copy or delete what has changed since.
+      fail({ErrorCode::io, "the cluster was restored or recovered during this operation"});
+    } else if (needs_client(operation_) && view_.client_silent > client_timeout) {
       fail({ErrorCode::io, "its client has gone, and no data was changed"});
     } else if (!view_.new_user.empty() && (operation_.if_stopped || view_.holds_locks) &&
                operation_.step <= Step::stopping) {

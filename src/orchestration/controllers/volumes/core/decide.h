@@ -35,6 +35,7 @@ struct View {
   std::map<std::string, AppView> others = {};  // that it suspends or pins, unless they are deleted
   std::string running_job = {};                // that uses its volumes
   std::string new_user = {};                   // of them, which the plan does not have
+  bool may_be_outdated = false;                // the cluster was restored, and has its old record
 };
 
 struct Action {

@@ -72,6 +72,18 @@ TEST_F(VolumeSteps, it_waits_for_its_locks_the_eviction_rule_and_only_its_own_in
   EXPECT_EQ(operation_.step, Step::done);
 }
 
+TEST_F(VolumeSteps, a_restored_cluster_neither_copies_nor_deletes_for_an_old_record) {
+  view_.may_be_outdated = true;
+  const Operation stored = operation_;
+  for (const Step step : {Step::stopping, Step::copying, Step::cleaning}) {
+    operation_ = stored;
+    operation_.step = step;
+    app_.suspended = Instances{2};
+    EXPECT_EQ(run(), (std::vector{Do::discard, Do::resume}));
+    EXPECT_TRUE(operation_.failure);
+  }
+}
+
 TEST_F(VolumeSteps, instances_that_could_mount_its_named_volume_stop_too) {
   operation_.parts.front().kind = "named";
   app_.homes.insert({{3, "a3"}, {4, ""}});
