@@ -17,6 +17,7 @@ struct RestoreChoice {
   std::vector<std::string> apps;  // or projects, or namespaces; empty: all
   RestoreOptions options;
   bool is_restricted = false;  // a node does it for a user who is no administrator
+  bool is_unattended = false;  // after a cluster's restore, so nobody has given up a silent node
 
   bool includes(std::string_view name) const;
 };

@@ -121,6 +121,7 @@ RestoreChoice choice_in(const json::Value& request) {
   choice.before = request["time"].as_string();
   choice.backup = request["backup"].as_string();
   choice.is_restricted = request["restricted"].as_bool(true);
+  choice.is_unattended = request["after_cluster"].as_bool();
   for (const json::Value& path : request["paths"].items()) {
     if (path.as_string() != "/") {
       choice.apps.emplace_back(path.as_string().substr(1));
@@ -150,8 +151,7 @@ Result<json::Value> run_reading_job(Session& session, const Target& target, cons
   const std::string_view kind = order["job"]["kind"].as_string();
   const json::Value request = json::parse(order["job"]["request"].as_string()).value_or({});
   const RestoreChoice choice = choice_in(request);
-  const bool follows_cluster = request["after_cluster"].as_bool();
-  if (follows_cluster && !have_nodes_returned(session, target)) {
+  if (choice.is_unattended && !have_nodes_returned(session, target)) {
     return json::Value::object({{"waits", true}});
   }
   const Status valid = check_choice(choice);
@@ -171,7 +171,7 @@ Result<json::Value> run_reading_job(Session& session, const Target& target, cons
         {{"lines", lines},
          {"problem", problem_line(done)},
          {"usage", code == ErrorCode::invalid_argument},
-         {"waits", follows_cluster && (!source || code == ErrorCode::full)}});
+         {"waits", choice.is_unattended && (!source || code == ErrorCode::full)}});
   }
   SYNOD_TRY(source ? Status() : source.error());
   if (kind == "verify") {

@@ -65,7 +65,8 @@ volume_ops::RestoreQuestion question_of(const RestoreChoice& choice, const Store
         .saved_with = its.saved_with,
         .is_hidden = is_hidden_from(choice, "/" + name)};
     for (const auto& [number, one] : its.instances) {
-      owner.instances[number] = {one.agent, one.is_lost, one.is_away};
+      const bool may_return = choice.is_unattended && data.silent_agents.contains(one.agent);
+      owner.instances[number] = {one.agent, one.is_lost && !may_return, one.is_away};
     }
   }
   return question;

@@ -137,6 +137,11 @@ Result<StoredData> stored_data(Session& session, const Target& target,
   }
   find_sharers(targets, &data.owners);
   add_jobs(listing["jobs"], &data);
+  for (const json::Value& agent : listing["unlisted"].items()) {
+    if (!agent["removed"].as_bool()) {
+      data.silent_agents.emplace(agent["agent_id"].as_string());
+    }
+  }
   data.awaits_nodes = listing["awaits_nodes"].as_bool();
   return data;
 }

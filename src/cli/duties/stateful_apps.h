@@ -41,6 +41,7 @@ struct StoredData {
   std::map<std::string, std::string> unprotected;  // by path: the directories that get no backup
   std::map<std::string, VolumesOnAgents> jobs;     // by id: what each writes to
   bool awaits_nodes = false;  // of a restored cluster, which may have newer data than any backup
+  std::set<std::string> silent_agents;  // they have not listed their volumes, but may return
 };
 
 // From the app scheduler's list of volumes. With `names`, it may have only these owners and those

@@ -281,6 +281,7 @@ json::Value unlisted_row(const Situation& situation, const AgentFacts& agent) {
                               {"agent_id", agent.id},
                               {"volumes", std::move(recorded)},
                               {"reachable", agent.is_reachable()},
+                              {"removed", agent.state == "gone"},
                               {"message", agent.volumes.error().message}});
 }
 
