@@ -2,6 +2,7 @@
 foreach(name surviving_data forgotten_moves host_data volume_catalog image_volumes host_disks)
   synod_machines_test(${name} 900 ${system} "${CMAKE_CURRENT_LIST_DIR}/${name}.py")
 endforeach()
+synod_machines_test(restored_cluster 1500 ${system} "${CMAKE_CURRENT_LIST_DIR}/restored_cluster.py")
 synod_system_test(system_volume_rollback 200 ${system} "${CMAKE_CURRENT_LIST_DIR}/volume_rollback.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_surviving_volumes 400 ${system} "${CMAKE_CURRENT_LIST_DIR}/surviving_volumes.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_stale_volumes 400 ${system} "${CMAKE_CURRENT_LIST_DIR}/surviving_volumes.py" --synod $<TARGET_FILE:synod>

@@ -48,8 +48,8 @@ list() {
 measure 'du -sxDB1 --time=ctime --time-style=+%s%3N' "$@" |
   { measure 'stat -L -c %u:%g/%n' "$@" | list "$@"; } 3<&0
 
-# A note about another copy has no first field.
-for note in meta/superseded/* meta/supersedes/*; do
+# A note has no first field.
+for note in meta/superseded/* meta/supersedes/* meta/directories/*; do
   if [ -f "$note" ] && { IFS= read -r agents && IFS= read -r volume; } <"$note"; then
     printf '\0%s\0%s\0%s\0\0\0' "$volume" "$agents" "${note%/*}"
   fi

@@ -20,7 +20,7 @@ constexpr std::size_t transfers_max = 1000;
 // An upload waits for the others of its restore, and for its app to stop.
 constexpr Duration transfer_idle_max = Duration::seconds(std::int64_t{6} * 3600);
 
-// $1 the note, $2 the agents that it names, $3 the volume.
+// $1 the note, $2 its text, $3 the volume.
 constexpr char note_successor_script[] = R"sh(
 [ -n "$2" ] || exec rm -f -- "$1"
 mkdir -p -- "${1%/*}" && printf '%s\n' "$2" "$3" >"${1%/*}/.$$" && sync -- "${1%/*}/.$$" &&
@@ -29,13 +29,11 @@ mkdir -p -- "${1%/*}" && printf '%s\n' "$2" "$3" >"${1%/*}/.$$" && sync -- "${1%
 
 std::string volumes_document(const Bytes& output) {
   json::Value volumes = json::Value::array();
-  json::Value superseded = json::Value::object();
-  json::Value supersedes = json::Value::object();
+  std::map<std::string_view, json::Value> notes;  // by folder
   const auto fields = text::split(output, '\0');
   for (std::size_t i = 0; i + 5 < fields.size(); i += 6) {
     if (fields[i].empty()) {
-      (fields[i + 3] == "meta/superseded" ? superseded : supersedes)
-          .set(fields[i + 1], fields[i + 2]);
+      notes[fields[i + 3]].set(fields[i + 1], fields[i + 2]);
       continue;
     }
     const auto number = [usage = text::split(fields[i + 1], '\t')](std::size_t at) {
@@ -53,9 +51,12 @@ std::string volumes_document(const Bytes& output) {
                                       {"owner", fields[i + 4]},
                                       {"project_name", fields[i + 5]}}));
   }
-  return json::to_string(json::Value::object({{"volumes", std::move(volumes)},
-                                              {"superseded", std::move(superseded)},
-                                              {"supersedes", std::move(supersedes)}}));
+  json::Value document = json::Value::object({{"volumes", std::move(volumes)}});
+  for (const std::string name : {"superseded", "supersedes", "directories"}) {
+    const auto found = notes.find("meta/" + name);
+    document.set(name, found == notes.end() ? json::Value::object() : found->second);
+  }
+  return json::to_string(document);
 }
 
 // A script that was killed may succeed when it is run again.
@@ -168,19 +169,22 @@ void VolumeApi::list(const http::Request& request, http::Responder responder) {
 
 void VolumeApi::note_successor(const http::Request& request, http::Responder responder) {
   const std::string volume = query_value(request, "volume");
+  const bool is_record = request.query.contains("record");
   const bool is_newer = request.query.contains("supersedes");
-  const std::string agents = query_value(request, is_newer ? "supersedes" : "superseded_by");
+  const std::string text =
+      is_record ? request.body : query_value(request, is_newer ? "supersedes" : "superseded_by");
+  const std::string folder = is_record ? "meta/directories/" : is_newer ? "meta/supersedes/" : "";
   if (!driver_of(volume).accepts(volume, volume.starts_with('/') ? volume : "")) {
     responder.respond(not_a_volume());
-  } else if ((agents.empty() && !is_newer) ||
-             agents.find_first_of(std::string("\n\0", 2)) != std::string::npos) {
+  } else if ((text.empty() && folder.empty()) ||
+             text.find_first_of(std::string("\n\0", 2)) != std::string::npos) {
     responder.respond(http::text_response(
         400, "superseded_by must be the name of an agent, and supersedes a list of ids"));
   } else {
     run({"note-successor", note_successor_script},
-        {is_newer ? "meta/supersedes/" + access::to_hex(access::sha256(volume))
-                  : containerizer::superseded_note(volume),
-         agents, volume},
+        {folder.empty() ? containerizer::superseded_note(volume)
+                        : folder + access::to_hex(access::sha256(volume)),
+         text, volume},
         std::move(responder));
   }
 }

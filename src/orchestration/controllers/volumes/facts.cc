@@ -60,6 +60,9 @@ void read_notes(const json::Value& listing, AgentFacts* agent) {
   for (const auto& [path, successor] : listing["superseded"].members()) {
     agent->superseded[path] = successor.as_string();
   }
+  for (const auto& [path, record] : listing["directories"].members()) {
+    agent->directories[path] = record.as_string();
+  }
   for (const auto& [path, ids] : listing["supersedes"].members()) {
     for (const std::string_view id : text::split(ids.as_string(), ',')) {
       agent->supersedes[path].emplace(id);

@@ -33,6 +33,8 @@ struct AgentFacts {
   std::map<std::string, std::string> superseded = {};
   // Likewise: the ids of the agents that do not know yet that this copy has superseded theirs.
   std::map<std::string, std::set<std::string>> supersedes = {};
+  // By host path: its copy of the catalog's record.
+  std::map<std::string, std::string> directories = {};
 
   bool is_reachable() const {
     return state == "active" || state == "draining" || state == "deactivated";

@@ -5,6 +5,7 @@
 #include "orchestration/controllers/volumes/adoption.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/storage/image_volumes.h"
+#include "orchestration/services/records/volume_json.h"
 
 namespace synod::services::volume_ops {
 namespace {
@@ -24,6 +25,28 @@ volumes::Volume with_app_as_owner(const core::Core& core, volumes::Volume volume
   return volume;
 }
 
+// Only what tells whose data it is. Empty if it is nobody's, or no task has started there yet.
+std::string note_of(const volumes::Volume& directory) {
+  return !directory.is_live() || directory.state == volumes::State::creating ||
+                 directory.users.empty()
+             ? ""
+             : volume_to_json({.id = directory.id,
+                               .kind = directory.kind,
+                               .name_space = directory.name_space,
+                               .owner = directory.owner,
+                               .users = directory.users});
+}
+
+// The node on which this changes a directory's record; else empty.
+std::string node_of_directory(const volumes::Change& change) {
+  const auto* placed = std::get_if<volumes::Placed>(&change);
+  const auto* marked = std::get_if<volumes::Marked>(&change);
+  const volumes::Key key = placed != nullptr   ? placed->volume.key()
+                           : marked != nullptr ? marked->key
+                                               : volumes::Key();
+  return key.name.starts_with('/') ? key.node : "";
+}
+
 }  // namespace
 
 void Inventory::hear(const core::Event& event) {
@@ -32,21 +55,24 @@ void Inventory::hear(const core::Event& event) {
     is_due = core_.volumes().has_node(lost->agent_id);
   } else if (const auto* changes = std::get_if<core::ChangeVolumes>(&event)) {
     superseded_.hear(*changes);
+    for (const volumes::Change& change : changes->changes) {
+      is_due |= listed_.erase(node_of_directory(change)) != 0;
+    }
   } else if (const auto* offers = std::get_if<core::Offers>(&event)) {
     is_due = std::ranges::any_of(
         offers->offers, [this](const core::Offer& one) { return !listed_.contains(one.agent_id); });
   } else if (const auto* update = std::get_if<core::Update>(&event)) {
     const auto [entry, instance] = core_.look_up(update->task_id);
-    const bool has_started = entry != nullptr && !entry->app.container.empty() &&
-                             instance->phase == core::Phase::running &&
+    const bool has_started = entry != nullptr && instance->phase == core::Phase::running &&
                              instance->since == update->now;
     // The executors of 0.8.0 do not name their volumes.
-    is_due = has_started && update->may_have_volumes && update->volumes.empty() &&
-             !entry->app.layer.empty();
+    is_due = has_started &&
+             ((update->may_have_volumes && update->volumes.empty() && !entry->app.layer.empty()) ||
+              core::writes_to(entry->app, volumes::Kind::directory));
     if (is_due) {
       listed_.erase(update->agent_id);
     }
-    if (has_started && adopting_.insert(update->agent_id).second) {
+    if (has_started && !entry->app.container.empty() && adopting_.insert(update->agent_id).second) {
       adopt_running_volumes(update->agent_id, inventory_delay);
     }
   }
@@ -143,8 +169,42 @@ void Inventory::list(Facts facts, const std::set<std::string>& ids,
     if (!event.changes.empty()) {
       submit_(event);
     }
+    std::ranges::for_each(all.agents, std::bind_front(&Inventory::exchange_directories, this));
+    superseded_.read_notes(all);
     done(std::move(all));
   });
+}
+
+// No listing can find a host path, so its node keeps a copy of its record. A restored cluster takes
+// that, unless it knows the data of these users elsewhere.
+void Inventory::exchange_directories(const AgentFacts& agent) {
+  if (!agent.volumes) {
+    return;
+  }
+  const volumes::Catalog& catalog = core_.volumes();
+  for (const auto& [path, note] : agent.directories) {
+    auto noted = volume_from_json(note);
+    const auto stands_for_it = [&](const volumes::Volume* one) {
+      return one->node.id == agent.id ||
+             std::ranges::find_first_of(one->users, noted->users) != one->users.end();
+    };
+    if (noted && noted->kind == volumes::Kind::directory && !agent.superseded.contains(path) &&
+        std::ranges::none_of(catalog.named(path), stands_for_it)) {
+      noted->name = path;
+      noted->node = {agent.id, agent.name};
+      submit_(core::ChangeVolumes{lane_.now(), {volumes::Placed{*noted, ""}}});
+    }
+  }
+  for (const volumes::Volume* one : catalog.on_node(agent.id)) {
+    const auto noted = agent.directories.find(one->name);
+    // The record also passes to a blank machine of the same name, but its users do not.
+    if (one->kind == volumes::Kind::directory && one->state != volumes::State::lost &&
+        note_of(*one) != (noted == agent.directories.end() ? "" : noted->second) &&
+        (!one->is_live() || homes_of_users(core_, *one) == std::set{agent.id})) {
+      agents_.ask(agent.id, "PUT", "?record=true&volume=" + http::percent_encode(one->name),
+                  note_of(*one), [](const auto&) {});  // the next listing repeats it
+    }
+  }
 }
 
 void Inventory::mark(const volumes::Key& key, std::optional<volumes::State> state) {

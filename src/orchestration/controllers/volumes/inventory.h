@@ -37,6 +37,7 @@ class Inventory {
   void round();
   std::set<std::string> agents_in_doubt(const Facts& facts) const;
   void adopt_pinned_directories(const Facts& facts);
+  void exchange_directories(const AgentFacts& agent);
   void repeat_deletions(const Facts& facts);
 
   ports::Lane& lane_;

@@ -11,6 +11,7 @@
 #include "orchestration/controllers/volumes/sites.h"
 #include "orchestration/controllers/volumes/superseded.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/unknown_volumes.h"
 #include "orchestration/services/records/volume_json.h"
 #include "orchestration/services/spec/container.h"
 #include "platform/access/limits.h"
@@ -276,7 +277,8 @@ class Planner {
     }
     const bool is_wanted = kind == Kind::restore
                                ? saved_volume(situation_, site_.instance, set_, volume) != nullptr
-                               : rule.is_default || (request_.with_host_paths && volume.writes);
+                               : rule.is_default || (request_.with_host_paths && volume.writes) ||
+                                     !successor_of(volume).empty();
     if (is_asked && is_wanted && rule.is_allowed && kind != Kind::remove) {
       return true;
     }
@@ -571,7 +573,7 @@ class Planner {
     return agent != nullptr && agent->superseded.contains(volume.path) &&
                    is_taken_for_current(situation_.core.volumes(), {agent->id, volume.name})
                ? agent->superseded.at(volume.path)
-               : "";
+               : core::node_with_newer_copy(situation_.core, {set_.agent_id, volume.name});
   }
 
   // Moved while its instance was stopped, so that no reservation shows where it is.
@@ -603,7 +605,7 @@ class Planner {
     }
     SYNOD_TRY(check_name_is_free(volume));
     SYNOD_TRY(find(site_.agent_id, volume));
-    part.from_agent = set_.agent_id;
+    part.from_agent = facts_.is_reachable(set_.agent_id) ? set_.agent_id : "";
     part.to_agent = site_.agent_id;
     part.from_path = part.to_path = volume.path;
     part.upload = no_upload;
@@ -621,7 +623,8 @@ class Planner {
     part.former_agent = set_.agent_id;
     const volumes::Volume* idle = as_idle_companion(volume);
     part.is_held = idle != nullptr && request_.held.contains(idle->id);
-    if ((kind == Kind::backup || kind == Kind::move) && has_moved_before(volume)) {
+    const bool is_lost = kind == Kind::restore && !facts_.is_reachable(set_.agent_id);
+    if ((kind == Kind::backup || kind == Kind::move || is_lost) && has_moved_before(volume)) {
       return add_moved_part(volume, std::move(part));
     }
     std::optional<StoredVolume> there;

@@ -4,6 +4,8 @@
 
 #include "orchestration/containerizer/volumes/superseded.h"
 #include "orchestration/services/core/storage/image_volumes.h"
+#include "orchestration/services/core/storage/unknown_volumes.h"
+#include "orchestration/services/records/volume_json.h"
 
 namespace synod::services::volume_ops {
 namespace {
@@ -49,23 +51,53 @@ bool SupersededCopies::is_outdated(const volumes::Key& key, const std::string& s
   const bool is_forgotten =
       newer == nullptr
           ? !path.starts_with(named_directory)
-          : newer->users.empty() &&
+          : (newer->users.empty() ||
+             (newer->kind == volumes::Kind::anonymous && newer->is_live())) &&
                 (newer->name_space.empty() || newer->name_space == catalog.find(key)->name_space);
   return was_cluster_restored_() && is_forgotten;
 }
 
-void SupersededCopies::repeat(const Facts& facts) {
+// A former node that never returns cannot be told, and its instances would be restored from a
+// backup.
+void SupersededCopies::read_notes(const Facts& facts) {
+  const auto before = newer_;
   for (const AgentFacts& agent : facts.agents) {
+    for (const auto& [path, note] : agent.directories) {
+      volumes::Volume noted = volume_from_json(note).value_or({});
+      noted.name = path;
+      const volumes::Volume* own = core_.volumes().find({agent.id, path});
+      if (was_cluster_restored_() && !agent.superseded.contains(path) &&
+          (own == nullptr || own->is_live())) {
+        for (const std::string& former : homes_of_users(core_, noted)) {
+          newer_[{former, path}] = {agent.id, agent.name};
+        }
+      }
+    }
     for (const auto& [path, formers] : agent.supersedes) {
       const std::string name =
           path.substr(path.starts_with(named_directory) ? named_directory.size() : 0);
       for (const std::string& former : formers) {
         if (!agent.superseded.contains(path) && is_outdated({former, name}, agent.id, path)) {
           untold_.try_emplace({former, name}, Untold{path, {agent.id, agent.name}, true});
+          if (is_taken_for_current(core_.volumes(), {former, name})) {
+            newer_[{former, name}] = {agent.id, agent.name};
+          }
         }
       }
     }
   }
+  const auto is_in_cluster = [&facts](const std::string& id) {
+    return facts.find(id) != nullptr && facts.find(id)->state != "gone";
+  };
+  std::erase_if(newer_, [&](const auto& one) {
+    return is_in_cluster(one.first.node) || !is_in_cluster(one.second.id);
+  });
+  if (newer_ != before) {
+    submit_(core::ChangeVolumes{lane_.now(), {core::note_newer_copies(newer_)}});
+  }
+}
+
+void SupersededCopies::repeat(const Facts& facts) {
   std::erase_if(untold_, [&](const auto& one) {
     return !is_outdated(one.first, one.second.successor.id, one.second.path);
   });
@@ -145,6 +177,23 @@ bool is_taken_for_current(const volumes::Catalog& catalog, const volumes::Key& k
   return volume != nullptr && volume->state != volumes::State::creating &&
          (volume->is_live() || volume->state == volumes::State::lost) &&
          !is_replicated(catalog, *volume);
+}
+
+std::set<std::string> homes_of_users(const core::Core& core, const volumes::Volume& directory) {
+  std::set<std::string> homes;
+  for (const std::string& user : directory.users) {
+    if (const auto entry = core.apps().find(volumes::app_of(user)); entry != core.apps().end()) {
+      for (const auto& [index, instance] : entry->second.instances) {
+        homes.insert(core::user_of(entry->second.app, index).name == user ? instance.home : "");
+      }
+    }
+    for (const volumes::Volume* one : core.volumes().named(directory.name)) {
+      const bool has_it = one->is_live() || one->state == volumes::State::lost;
+      homes.insert(has_it && one->users.contains(user) ? one->node.id : "");
+    }
+  }
+  homes.erase("");
+  return homes;
 }
 
 void require_current_copies(const volumes::Catalog& catalog, core::Accept* accept) {

@@ -26,8 +26,10 @@ class SupersededCopies {
 
   // After the core has handled it.
   void hear(const core::ChangeVolumes& event);
-  // Takes over the notes of the listed agents, and tells those that have returned.
+  // Tells the agents that have returned.
   void repeat(const Facts& facts);
+  // Takes over the notes of the listed agents.
+  void read_notes(const Facts& facts);
 
  private:
   struct Untold {
@@ -50,10 +52,13 @@ class SupersededCopies {
   const std::function<bool()> was_cluster_restored_;
   std::map<volumes::Key, Untold> untold_;
   std::set<volumes::Key> locked_;
+  std::map<volumes::Key, volumes::Node> newer_;  // by a copy whose node is not in the cluster
 };
 
 // Whether the catalog takes that copy for the only one with the volume's data.
 bool is_taken_for_current(const volumes::Catalog& catalog, const volumes::Key& key);
+// The agents on which the scheduler takes the data of that directory's users to be.
+std::set<std::string> homes_of_users(const core::Core& core, const volumes::Volume& directory);
 // Names those copies in the launches.
 void require_current_copies(const volumes::Catalog& catalog, core::Accept* accept);
 

@@ -227,6 +227,12 @@ std::optional<Why> why_by_catalog(const Entry& entry, core::Instance instance,
   if (const std::string why = core::why_awaits_nodes(scheduler, entry, instance); !why.empty()) {
     return Why{"no_offer", false, why, "starts after that"};
   }
+  if (const std::string node = core::node_with_newer_copy(scheduler, entry.app, instance);
+      !node.empty()) {
+    return Why{
+        "no_room", true, node + " has a newer copy of its volumes",
+        "starts there after `synod volume move " + name_of(entry, instance) + " " + node + "`"};
+  }
   const volumes::Volume* volume = core::bound_volume(scheduler, entry, instance);
   if (const std::string& node = volume == nullptr ? instance.home : volume->node.id;
       core::locked_nodes(scheduler, entry.app).contains(node) &&

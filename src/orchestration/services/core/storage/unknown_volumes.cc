@@ -12,6 +12,9 @@ namespace {
 // An awaited node is a lock on this name, which no volume can have.
 constexpr char all_volumes[] = "*";
 
+// Likewise for the node that has a newer copy of this one.
+std::string mark_of_older(const volumes::Key& key) { return "*" + key.node + " " + key.name; }
+
 bool has_known_copy(const Core& core, const App& app) {
   const std::string place = user_of(app, 1).place;
   return std::ranges::any_of(recorded_claims(app), [&](const volumes::Claim& claim) {
@@ -33,6 +36,31 @@ volumes::Change await_nodes(const std::set<std::string>& nodes) {
 
 std::set<std::string> awaited_nodes(const Core& core) {
   return core.volumes().locked_nodes(all_volumes);
+}
+
+volumes::Change note_newer_copies(const std::map<volumes::Key, volumes::Node>& nodes) {
+  volumes::Locked lock{"newer copies", {}};
+  for (const auto& [older, node] : nodes) {
+    lock.keys.insert({node.name, mark_of_older(older)});
+  }
+  return lock;
+}
+
+std::string node_with_newer_copy(const Core& core, const volumes::Key& key) {
+  const std::set<std::string> nodes = core.volumes().locked_nodes(mark_of_older(key));
+  return nodes.empty() ? "" : *nodes.begin();
+}
+
+std::string node_with_newer_copy(const Core& core, const App& app, const Instance& instance) {
+  std::vector<volumes::Claim> claims = app.claims;
+  for (const auto* one : core.volumes().anonymous_of(holder_of(app, instance.index).name)) {
+    claims.push_back({one->kind, one->name});
+  }
+  std::string node;
+  for (const volumes::Claim& claim : claims) {
+    node = node.empty() ? node_with_newer_copy(core, {instance.home, claim.name}) : node;
+  }
+  return node;
 }
 
 // A global app's volumes never move, a member of an ensemble catches up by itself, and the nodes of

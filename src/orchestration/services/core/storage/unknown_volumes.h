@@ -14,6 +14,11 @@ inline constexpr char any_absent_node[] = "";
 // By the nodes' names. They replace the earlier ones.
 volumes::Change await_nodes(const std::set<std::string>& nodes);
 std::set<std::string> awaited_nodes(const Core& core);
+// By a copy on a node that has not returned: the node that has a newer one.
+volumes::Change note_newer_copies(const std::map<volumes::Key, volumes::Node>& nodes);
+// Its name; empty if there is none.
+std::string node_with_newer_copy(const Core& core, const volumes::Key& key);
+std::string node_with_newer_copy(const Core& core, const App& app, const Instance& instance);
 
 // Whether some other node may have the data that it is to use.
 bool has_local_data(const Core& core, const App& app);
