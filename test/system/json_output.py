@@ -32,7 +32,7 @@ job apply job.json; job ls; job show nightly; job run nightly --detach > run; jo
 job pause nightly; job resume nightly; job run once -- true > run; job run later --cron @yearly -- true
 job rm nightly once later
 volume ls; volume backup db db.tar; volume restore db db.tar --yes; ? volume move db a2; volume rm db --yes
-? volume replicate db; ? volume promote db a2; ? volume import named db.tar; delete --wipe db
+? volume replicate db; ? volume promote db a2; ? volume repair db a2; ? volume import named db.tar; delete --wipe db
 nodes label a1 disk=ssd > changed; nodes label a1
 status; nodes; nodes ls; ? doctor; rebalance --dry-run; rebalance; rebalance --auto off; drain a1; drain a1 --off
 ? cluster upgrade; get nodes; alerts status; alerts enable http://127.0.0.1:9/ --delay 1h; alerts disable

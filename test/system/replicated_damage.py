@@ -44,7 +44,85 @@ def host_name(rig, db):
     db.copies()
 
 
-CHECKS = (another_user, trim, host_name)
+def row(rig):
+    return rig.ask('volume ls shop/db')['replicated'][0]
+
+
+def block_on(machine, number):
+    return machine.shell(f'dd if={DATA} iflag=direct bs=4096 skip={number} count=1 status=none | head -c 7')
+
+
+def damage(rig, machine, number):
+    eventually(lambda: demand(not row(rig)['comparing'], 'the last comparison does not end'), 240, 2)
+    machine.shell(f'yes garbage | head -c 4096 | dd of={DATA} bs=4096 seek={number} conv=notrunc,fsync status=none')
+
+
+def compare(rig, primary):
+    """The KiB that differ."""
+    eventually(lambda: demand(not row(rig)['comparing'], 'the last comparison does not end'), 240, 2)
+    before = row(rig)['compared_at_ms']
+    primary.shell('touch -d "40 days ago" /run/drbd-synod/*/mount/verified')
+    eventually(lambda: demand(row(rig)['compared_at_ms'] != before, 'no comparison ends'), 240, 2)
+    return row(rig)['differing_kib']
+
+
+def damaged_primary(rig, db):
+    """The second block is the volume's last, which the comparison must reach."""
+    primary, standby = db.copies()
+    primary.shell(f'echo invoice 17 >{FOLDER}/invoice; sync')
+    block = int(primary.shell(f'grep -abom1 "invoice 17" {DATA}').split(':')[0]) // 4096
+    for number in block, row(rig)['size_mib'] * 256 - 1:
+        damage(rig, primary, number)
+    demand((kib := compare(rig, primary)) == 8, f'{kib} KiB differ')
+    demand('8 KiB differ' in (said := rig.synod('volume ls')), said)
+    eventually(lambda: demand('ReplicaDamaged' in (said := rig.laptop.attempt('synod get conditions').stdout), said))
+    demand(rig.ask('status')['health']['state'] != 'Healthy', 'the cluster is Healthy')
+    for command in f'promote shop/db {standby.address}', 'repair shop/db':
+        demand('the copy that is right' in (said := rig.synod(f'volume {command}', code=1)), said)
+    db.writes(primary)
+    demand((block_on(primary, block), block_on(standby, block)) == ('garbage', 'invoice'), 'a block is overwritten')
+    rig.synod(f'volume repair shop/db {standby.address}', user='ann', timeout=300)
+    db.writes(standby)
+    demand(block_on(primary, block) == 'invoice' and standby.read(f'{FOLDER}/invoice') == 'invoice 17\n', 'it is lost')
+    demand(compare(rig, db.copies()[0]) == 0, 'they still differ')
+
+
+def lost_connection(rig, db):
+    """A new connection would overwrite the standby's version."""
+    (primary, standby), starts = db.copies(), db.starts
+    block = row(rig)['size_mib'] * 256 - 1
+    damage(rig, standby, block)
+    demand(compare(rig, primary) == 4, 'the damage is not found')
+    standby.shell('drbdsetup disconnect $(cat /run/drbd-synod/*/connection) --force')
+    eventually(lambda: demand('gets no writes' in row(rig)['message'], str(row(rig))))
+    eventually(lambda: demand('ds:Outdated' in (said := standby.read('/proc/drbd')), said))
+    for _ in range(10):
+        db.writes(primary)
+        demand('--lose-data' in (said := rig.synod(f'volume repair shop/db {standby.address}', code=1)), said)
+    demand(block_on(standby, block) == 'garbage', 'the block is overwritten')
+    rig.synod(f'volume repair shop/db {primary.address}', timeout=300)
+    demand(block_on(standby, block) != 'garbage' and db.starts == starts, 'the damage stays, or the app was restarted')
+    db.writes(db.copies()[0])
+
+
+def stale_copy(rig, db):
+    """The good copy has missed writes."""
+    primary, standby = db.copies()
+    block = row(rig)['size_mib'] * 256 - 1
+    damage(rig, primary, block)
+    demand(compare(rig, primary) == 4, 'the damage is not found')
+    kept = dict(db.acknowledged)
+    standby.shell('drbdsetup disconnect $(cat /run/drbd-synod/*/connection) --force')
+    eventually(lambda: demand('ds:Outdated' in (said := standby.read('/proc/drbd')), said))
+    db.writes(primary)
+    rig.synod('stop shop/db', timeout=200)
+    db.acknowledged = kept
+    rig.synod(f'volume repair shop/db {standby.address} --lose-data; synod start shop/db', timeout=300)
+    db.writes(standby)
+    demand(compare(rig, db.copies()[0]) == 0 and block_on(primary, block) != 'garbage', 'the damage stays')
+
+
+CHECKS = (another_user, trim, host_name, damaged_primary, lost_connection, stale_copy)
 
 
 def test(rig, check):

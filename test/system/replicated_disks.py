@@ -11,13 +11,24 @@ FOLDER = '/var/lib/synod/agent/volumes/shop_db__data/'
 FILLER = '/var/lib/synod/filler'
 
 
+def are_equal(rig, db):
+    """Also where a logical volume had old data, which is no damage."""
+    def look():
+        read = 'dd if=$(echo /var/lib/synod/agent/replicas/*/data) iflag=direct bs=1M skip=122 count=12 | cksum'
+        demand(len({one.shell(read) for one in db.copies(within=0)}) == 1, 'the copies differ')
+        demand(not rig.ask('volume ls')['replicated'][0]['comparing'], 'the comparison does not end')
+    eventually(look, 240, 2)
+
+
 def creation(rig, db):
     *pair, spare = rig.add_guests(3)
     for guest in pair:
         guest.use_volume_group()
+    pair[0].shell('yes old | dd of=$(losetup -nO NAME -j /srv/disk) bs=1M seek=120 count=20 iflag=fullblock conv=fsync')
     rig.synod(f'drain {spare.address}')
     rig.apply(db.persistent_app(user='1000'), user='ann')
     rig.synod(f'drain --off {spare.address}')
+    are_equal(rig, db)
     db.writes(db.copies()[0])
 
 
@@ -34,6 +45,7 @@ def growth(rig, db):
     primary = db.copies()[0]
     rig.apply(db.persistent_app(size=250, user='1000'), user='ann')
     eventually(lambda: demand(int(primary.shell(f'df -m --output=size {FOLDER}').split()[1]) > 200, 'it stays small'))
+    are_equal(rig, db)
     db.writes(primary)
 
 
@@ -56,7 +68,9 @@ def comparison(rig, db):
                   'conv=notrunc,fsync')
     demand(standby.shell(read) != primary.shell(read), 'nothing was damaged')
     primary.shell('touch -d "40 days ago" /run/drbd-synod/*/mount/verified')
-    eventually(lambda: demand(standby.shell(read) == primary.shell(read), 'the damage stays'), 240, 5)
+    db.copies('Damaged', 240)
+    rig.synod(f'volume repair shop/db {primary.address}', user='ann', timeout=300)
+    demand(standby.shell(read) == primary.shell(read), 'the damage stays')
     db.writes(db.copies()[0])
 
 

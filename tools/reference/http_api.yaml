@@ -595,8 +595,8 @@ groups:
       GET /synod/v1/stored-volumes/replicated: {at: {scheduler: see}, does: List replicated volumes, query: [target]}
       POST /synod/v1/stored-volumes/replicated:
         at: {scheduler: change}
-        does: Begin or end the replication of volumes, or promote a copy
-        body: {target!: string, replicate: boolean, promote: string, lose_data: boolean}
+        does: Begin or end the replication of volumes, promote a copy, or repair them
+        body: {target!: string, replicate: boolean, promote: string, repair: boolean, keep: string, lose_data: boolean}
       POST /synod/v1/stored-volumes/replicated/removal:
         internal: true
         at: {scheduler: change /}

@@ -209,12 +209,15 @@ Status run_volume_verb(Session& session, const VolumeFlags& flags,
   if (verb == "ls") {
     return list_volumes(session, target, flags, words.size() > 1 ? plain_name(words[1]) : "");
   }
-  if (verb == "replicate" || verb == "promote") {
+  if (verb == "replicate" || verb == "promote" || verb == "repair") {
     json::Value change =
         json::Value::object({{"target", plain_name(words[1])}, {"lose_data", flags.lose_data}});
     SYNOD_TRY_ASSIGN(const std::string agent,
-                     verb == "promote" ? agent_id_of(session, target, words[2]) : std::string());
-    change.set(verb, agent.empty() ? json::Value(!flags.off) : json::Value(agent));
+                     words.size() > 2 ? agent_id_of(session, target, words[2]) : std::string());
+    change.set(verb, verb == "promote" ? json::Value(agent) : json::Value(!flags.off));
+    if (verb == "repair") {
+      change.set("keep", agent);
+    }
     return change_replication(session, target, change, flags.limit);
   }
   if (verb == "rm" && !flags.agent.empty()) {
@@ -274,13 +277,14 @@ int volume_main(const std::vector<std::string>& arguments) {
   add_restore_flags(flags, &given.restore);
   flags.toggle("off", &given.off, "replicate: make the volumes local ones again");
   flags.toggle("lose-data", &given.lose_data,
-               "promote, replicate: proceed although no current copy is available");
+               "promote, repair, replicate: proceed although no current copy is available");
   add_timeout_flag(flags, &given.limit);
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
   const std::string& verb = words.front();
-  const bool copies_data = verb != "ls" && verb != "replicate" && verb != "promote";
+  const bool is_about_replicas = verb == "replicate" || verb == "promote" || verb == "repair";
+  const bool copies_data = verb != "ls" && !is_about_replicas;
   for (const auto& [flag, applies] :
        {std::pair{"live", verb == "backup"},
         {"agent", verb == "restore" || verb == "rm" || verb == "import"},
@@ -291,7 +295,7 @@ int volume_main(const std::vector<std::string>& arguments) {
         {"undo", verb == "restore"},
         {"keep-replaced", verb == "restore"},
         {"off", verb == "replicate"},
-        {"lose-data", verb == "promote" || verb == "replicate"},
+        {"lose-data", is_about_replicas},
         {"force", copies_data},
         {"yes", copies_data && verb != "backup"},
         {"output", verb != "backup" || words.back() != "-"}}) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cli/client/waiting.h"
+#include "platform/base/text/utc.h"
 #include "platform/http/printable.h"
 #include "server/calls/services_client.h"
 #include "server/config/escaped_output.h"
@@ -46,6 +47,9 @@ std::string state_in_words(const json::Value& row) {
 }
 
 bool has_taken_effect(const json::Value& request, const json::Value& row) {
+  if (request["repair"].as_bool()) {
+    return row["differing_kib"].as_int() == 0;
+  }
   if (request["promote"].is_string()) {
     return row["primary_id"] == request["promote"] && row["mounted"].as_bool();
   }
@@ -74,6 +78,15 @@ void print_replicated(const json::Value& rows) {
   if (lines.size() > 1) {
     stdio::print("\n{}", table(lines));
   }
+  for (const json::Value& row : rows.items()) {
+    const std::string id = http::printable(row["id"].as_string());
+    if (row["comparing"].as_bool()) {
+      stdio::println(" {}: the copies are being compared", id);
+    } else if (const std::int64_t at = row["compared_at_ms"].as_int(); at != 0) {
+      stdio::println(" {}: the copies were last compared at {}; {} KiB differ", id,
+                     text::utc_seconds({at}), row["differing_kib"].as_int());
+    }
+  }
 }
 
 Status change_replication(Session& session, const Target& target, const json::Value& request,
@@ -92,7 +105,8 @@ Status change_replication(Session& session, const Target& target, const json::Va
     while (!was_deleted && !has_taken_effect(request, row)) {
       const std::string state(row["state"].as_string());
       if (row["deleted"].as_bool() ||
-          (request["replicate"].as_bool() && (state == "Failed" || state == "Full"))) {
+          (request["replicate"].as_bool() && (state == "Failed" || state == "Full")) ||
+          (state == "Damaged" && (request["replicate"].as_bool() || request["repair"].as_bool()))) {
         return Error{ErrorCode::io, name + ": " + state_in_words(row)};
       }
       if (request["replicate"] == json::Value(false) && !row["ending"].as_bool()) {

@@ -1,4 +1,4 @@
-// `synod volume replicate` and `promote`, and the copies in `synod volume ls`.
+// `synod volume replicate`, `promote` and `repair`, and the copies in `synod volume ls`.
 #pragma once
 
 #include "cli/data/volume_client.h"

@@ -67,6 +67,7 @@ constexpr Type types[] = {
     {"VolumeNotReplicated", "volume", warning, true,
      "Remove the cause, or the label synod.storage.replicas."},
     {"ReplicaDegraded", "replica", warning, true, "See: synod volume ls"},
+    {"ReplicaDamaged", "replica", critical, true, "Run: synod volume repair {}"},
     {"ReplicaUnavailable", "replica", critical, true,
      "Start both nodes. If one is lost for good: synod volume promote {} NODE --lose-data"},
     {"VolumeDeleting", "volume", warning, false, "Start that node, or remove it."},

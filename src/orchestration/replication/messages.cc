@@ -40,6 +40,20 @@ Member member_from(const Value& json) {
   return {text_of(json["id"]), text_of(json["name"]), text_of(json["host"]), json["copy"].as_int()};
 }
 
+Value integrity_json(const Integrity& one) {
+  return Value::object({{"comparison", one.comparison},
+                        {"compared_at_ms", one.compared_at_ms},
+                        {"differing_kib", one.differing_kib},
+                        {"kept", one.kept},
+                        {"unerased_from_mib", one.unerased_from_mib}});
+}
+
+Integrity integrity_from(const Value& json) {
+  return {json["comparison"].as_int(), json["compared_at_ms"].as_int(),
+          json["differing_kib"].as_int(), text_of(json["kept"]),
+          json["unerased_from_mib"].is_null() ? -1 : json["unerased_from_mib"].as_int()};
+}
+
 }  // namespace
 
 const char* to_string(Stage stage) { return word_for(stages, stage); }
@@ -87,7 +101,8 @@ Value to_json(const Resource& record) {
                         {"ending", record.is_ending},
                         {"synchronous", list_of(record.synchronous)},
                         {"zxid_epoch", record.zxid_epoch},
-                        {"lineage", record.lineage}});
+                        {"lineage", record.lineage},
+                        {"integrity", integrity_json(record.integrity)}});
 }
 
 Result<Resource> resource_from(const Value& json) {
@@ -103,7 +118,8 @@ Result<Resource> resource_from(const Value& json) {
                   .is_ending = json["ending"].as_bool(),
                   .synchronous = names_in(json["synchronous"]),
                   .zxid_epoch = json["zxid_epoch"].as_int(),
-                  .lineage = text_of(json["lineage"])};
+                  .lineage = text_of(json["lineage"]),
+                  .integrity = integrity_from(json["integrity"])};
   bool is_valid = json["format"].as_int() == 1 && is_plain_name(record.id) && record.epoch > 0 &&
                   record.epoch < INT64_MAX / 2 && record.name_space.starts_with('/') &&
                   record.number >= first_number && record.number < first_number + numbers &&
@@ -143,6 +159,9 @@ Value to_json(const Copy& copy) {
                         {"copying", files.is_copying},
                         {"failed_copy", files.has_failed_copy},
                         {"exported", files.is_exported},
+                        {"verify_due", files.is_verify_due},
+                        {"comparison", files.comparison},
+                        {"compared", files.is_compared},
                         {"size_mib", files.size_mib},
                         {"used_mib", files.used_mib},
                         {"import_mib", files.import_mib},
@@ -173,7 +192,9 @@ Files files_from(const Value& json) {
           mib("import_mib"),
           names_in(json["volumes"]),
           names_in(json["removed"]),
-          names_in(json["imported"])};
+          names_in(json["imported"]),
+          json["comparison"].as_int(),
+          json["compared"].as_bool()};
 }
 
 Copy copy_from(const Value& json) {

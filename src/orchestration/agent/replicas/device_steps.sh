@@ -89,12 +89,13 @@ loop_for() {
 
 # The kernel calls drbdadm for each handler, which fails without a configuration; only the handlers
 # of this one are used. fence-peer decides nothing, so the device stays frozen until the step `resume`.
+# It runs whenever the primary loses its connection, which also ends a comparison (file_steps.sh).
 register_handlers() {
   cat >"$run/drbd.conf" <<END
 global { usage-count no; }
 resource $resource {
   device minor $minor; disk /dev/null; meta-disk internal;
-  handlers { fence-peer "exit 1"; }
+  handlers { fence-peer "rm -f $run/comparison; exit 1"; }
   on "$(uname -n)" { address 127.0.0.1:$NUMBER; }
   on synod-peer { address 127.0.0.2:$NUMBER; }
 }
@@ -210,6 +211,7 @@ endpoint() { case $1 in *:*) echo "ipv6:[$1]:$NUMBER" ;; *) echo "ipv4:$1:$NUMBE
 # A peer that answers pings but completes no write is dropped after ko-count times timeout: 12 s.
 step_connect() {
   register_handlers # they fail under a former host name
+  rm -f -- "$run/comparison"
   own=$(endpoint "$SELF") other=$(endpoint "$PEER")
   echo "$own $other" >"$run/connection"
   drbdsetup connect "$resource" "$own" "$other" --protocol=C --ping-int=1 --ping-timeout=20 --connect-int=3 \

@@ -154,9 +154,19 @@ step_grow() {
   echo "$SIZE" 1<>"$top/size"
 }
 
+# The end of the connection deletes this file, and the step is then repeated.
 step_verify() {
-  drbdsetup verify "$minor"
-  touch -- "$top/verified"
+  echo "${COMPARISON:?}" >"$run/comparison"
+  drbdsetup verify "$minor" --start=$((${UNERASED:?} > 0 ? UNERASED * 2048 : 0)) || { rm -f -- "$run/comparison" && exit 1; }
+}
+
+print_comparison() {
+  [ "${COMPARISON:-0}" != 0 ] || return 0
+  has_ended=false
+  ! grep -q "^ *$minor: cs:Connected " /proc/drbd || has_ended=true
+  { read -r begun <"$run/comparison"; } 2>/dev/null && [ "$begun" = "$COMPARISON" ] || return 0
+  printf ',"comparison":%s,"compared":%s' "$begun" "$has_ended"
+  ! "$has_ended" || [ "$UNERASED" -ge 0 ] || touch -- "$top/verified" || true
 }
 
 # Empty files use up the inodes first, which only growth adds to.
@@ -192,6 +202,7 @@ print_files() {
   printf '{"mounted":true,"volumes":[%s],"removed":[%s]' "${present#,}" "${removed#,}"
   printf ',"imported":[%s]' "${imported#,}"
   [ ! -e "$run/exported" ] || printf ',"exported":true'
+  print_comparison
   print_usage || true
   printf '}'
 }

@@ -18,15 +18,19 @@ using replication::Step;
 constexpr Duration hung_after = Duration::seconds(60);
 constexpr std::int64_t connections_tried_max = 3;
 
-void Replica::follow(const replication::Resource& record, const std::string& self) {
+bool Replica::follow(const replication::Resource& record, const std::string& self) {
   if (record.epoch > record_.epoch) {
     attempts_.clear();
     copy_.files.has_failed_copy = false;
   }
-  if (record.epoch > record_.epoch || record == record_) {
-    record_ = record;
-    self_ = self;
+  replication::Resource own = record_;
+  own.integrity = record.integrity;  // 0.8.0 drops it, and keeps the epoch
+  if (record.epoch <= record_.epoch && record != own) {
+    return false;
   }
+  record_ = record;
+  self_ = self;
+  return true;
 }
 
 void Replica::advance(const replication::Device& with_its_minor) {
@@ -161,6 +165,8 @@ Replica::Variables Replica::variables() const {
           {"SYNCHRONOUS", words(record_.synchronous)},
           {"CREATES", words(record_.names(Content::to_create))},
           {"IMPORTS", is_primary ? words(record_.names(Content::to_import)) : ""},
+          {"COMPARISON", std::to_string(record_.integrity.comparison)},
+          {"UNERASED", std::to_string(record_.integrity.unerased_from_mib)},
           {"RECORD", json::to_string(to_json(record_))}};
 }
 

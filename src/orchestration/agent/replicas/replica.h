@@ -29,7 +29,8 @@ class Replica {
   Replica(const Host& host, replication::Resource record)
       : host_(host), record_(std::move(record)) {}
 
-  void follow(const replication::Resource& record, const std::string& self);
+  // False if it has a later record, or another one of that epoch.
+  bool follow(const replication::Resource& record, const std::string& self);
   // The device's state must be newer than the end of the last step.
   void advance(const replication::Device& with_its_minor);
 

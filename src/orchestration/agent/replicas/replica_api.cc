@@ -51,8 +51,7 @@ json::Value ReplicaApi::exchange(const json::Value& request) {
       if (replicas_.contains(record->id) ||
           (record->stage != replication::Stage::deleting && record->has_member(self))) {
         Replica& replica = replicas_.try_emplace(record->id, replica_host_, *record).first->second;
-        replica.follow(*record, self);
-        if (replica.record() == *record) {
+        if (replica.follow(*record, self)) {
           followed.insert(record->id);
         }
       }

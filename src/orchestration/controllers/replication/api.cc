@@ -1,6 +1,7 @@
 #include "orchestration/controllers/replication/api.h"
 
 #include <algorithm>
+#include <array>
 
 #include "orchestration/controllers/replication/removal.h"
 #include "orchestration/services/core/storage/bindings.h"
@@ -105,6 +106,9 @@ Next end_replication(const Controller& controller, const Tracked& one, bool lose
   if (record.is_ending) {
     return std::optional<Resource>();
   }
+  if (record.keeps_both_versions() && !loses_data) {
+    return rejected("its copies differ. " + repair_advice(record));
+  }
   if (one.is_in_doubt || !primary || node == nullptr) {
     return Error{ErrorCode::busy, "its nodes have not reported yet"};
   }
@@ -136,6 +140,9 @@ Next promote(Controller& controller, const Tracked& one, const std::string& agen
   }
   if (!is_down && record.sync == replication::Sync::current && is_complete &&
       holds_names(controller.links(), record, agent)) {
+    if (record.integrity.differing_kib > 0) {
+      return rejected("its copies differ. " + repair_advice(record));
+    }
     SYNOD_TRY(controller.check_standby_fits(record.id));
     controller.switch_over(record.id);
     return std::optional<Resource>();
@@ -152,13 +159,39 @@ Next promote(Controller& controller, const Tracked& one, const std::string& agen
                           "accept that, pass --lose-data");
 }
 
+// The core then makes that copy the primary, and overwrites the blocks that differ on the other.
+Next keep_copy(const Tracked& one, const std::string& agent, bool loses_data) {
+  Resource record = one.record;
+  if (record.integrity.differing_kib == 0) {
+    return std::optional<Resource>();
+  }
+  if (!record.has_member(agent) || one.is_in_doubt) {
+    return rejected(one.is_in_doubt ? "the cluster was restored; see `synod status`"
+                                    : repair_advice(record));
+  }
+  record.integrity.kept = agent;
+  if (agent != record.primary.id && record.sync != replication::Sync::current) {
+    const auto& standby = one.seen.standby;
+    if (!standby || standby->device.disk < replication::Disk::outdated) {
+      return rejected("that copy cannot take over now; see `synod volume ls`");
+    }
+    return loses_data ? Next(std::optional(forced_onto(record, agent)))
+                      : rejected(
+                            "that copy may lack later writes, which would be lost for good. To "
+                            "accept that, pass --lose-data");
+  }
+  return record == one.record ? std::nullopt : std::optional(record);
+}
+
 Next next_change(Controller& controller, const access::Pass& pass, const json::Value& asked) {
   const std::string target(asked["target"].as_string());
   const std::string agent(asked["promote"].as_string());
   const bool loses_data = asked["lose_data"].as_bool();
-  if (target.empty() ||
-      (asked["replicate"].kind() == json::Value::Kind::boolean) == !agent.empty()) {
-    return rejected("the body needs target, and either replicate or promote");
+  const bool repairs = asked["repair"].as_bool();
+  const std::array verbs = {asked["replicate"].kind() == json::Value::Kind::boolean, !agent.empty(),
+                            repairs};
+  if (target.empty() || std::ranges::count(verbs, true) != 1) {
+    return rejected("the body needs target, and one of replicate, promote and repair");
   }
   if (asked["replicate"].as_bool()) {
     return replicate(controller, pass, target, loses_data);
@@ -176,6 +209,7 @@ Next next_change(Controller& controller, const access::Pass& pass, const json::V
       continue;
     }
     Next next = one->storing ? Error{ErrorCode::busy, "its replicated volumes are being changed"}
+                : repairs    ? keep_copy(*one, std::string(asked["keep"].as_string()), loses_data)
                 : agent.empty()
                     ? end_replication(controller, *one, loses_data, target == one->record.id)
                     : promote(controller, *one, agent, loses_data);

@@ -15,6 +15,8 @@ conditions::Conditions conditions_of(const Controller& controller);  // of apps 
 std::vector<conditions::Object> objects_of(const Controller& controller);
 // Between a resource and its rival.
 std::string choice_of(const Tracked& one);
+// Between two copies that differ.
+std::string repair_advice(const replication::Resource& record);
 json::Value row_of(const Controller& controller, const Tracked& one);
 void write_metrics(const Controller& controller, http::MetricsWriter& out);
 

@@ -60,6 +60,7 @@ void Controller::observe(Tracked& one, const Planner& quotas) {
       (seen.primary->setup.is_aliased || holds_names(links_, record, record.primary.id))) {
     one.available_at = now();
   }
+  seen.wall = lane_.wall();
   seen.may_import = now() >= one.imports_at;
   seen.size_mib_allowed = std::min(record.size_mib + free_mib, quotas.size_mib_allowed(record));
   one.no_spare.clear();

@@ -55,8 +55,12 @@ json::Value removal_view(const Controller& controller, const std::string& agent)
     }
     const std::string names = fmt::to_string(fmt::join(ready, ", "));
     const Member& other = record.primary.id == agent ? record.standby : record.primary;
-    if (!has_current_copy(links, one, other) &&
-        (record.has_member(agent) || !has_current_copy(links, one, record.standby))) {
+    if (record.integrity.differing_kib > 0 && record.has_member(agent)) {
+      view.set("refusal", fmt::format("the copies of the replicated volume {} differ. Run `synod "
+                                      "volume repair` first, or pass --lose-data",
+                                      names));
+    } else if (!has_current_copy(links, one, other) &&
+               (record.has_member(agent) || !has_current_copy(links, one, record.standby))) {
       const bool may_answer = links.report(other.id) == nullptr &&
                               links.silent_for(other.id) < replication::failover_after;
       view.set(may_answer ? "unknown" : "refusal",

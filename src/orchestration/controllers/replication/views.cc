@@ -50,10 +50,29 @@ std::string why_unreliable(const Controller& controller, const replication::Memb
              : "";
 }
 
+Summary differences_of(const Resource& record) {
+  const replication::Integrity& known = record.integrity;
+  const std::string found = fmt::format(
+      "the copies on {} and {} differ in {}{} KiB", record.primary.name, record.standby.name,
+      known.comparison == 0 ? "" : "at least ", known.differing_kib);
+  if (known.kept == record.primary.id ||
+      (known.kept == record.standby.id && record.sync == Sync::current)) {
+    return {"Repairing", found, true};
+  }
+  return {"Damaged",
+          record.sync == Sync::current
+              ? found
+              : found + ", and " + record.standby.name + " gets no writes until that is repaired",
+          true};
+}
+
 Summary redundancy_of(const Controller& controller, const Tracked& one) {
   const Resource& record = one.record;
   const auto& [primary, standby] = std::tie(one.seen.primary, one.seen.standby);
   const bool is_useful = is_standby_useful(record, one.seen);
+  if (record.integrity.differing_kib > 0) {
+    return differences_of(record);
+  }
   if (record.sync == Sync::syncing && is_useful) {
     return {"Syncing",
             fmt::format("the copy on {} is {}% in sync", record.standby.name, synced_percent(one)),
@@ -118,7 +137,8 @@ Summary summary_of(const Controller& controller, const Tracked& one) {
     return {"Creating"};
   }
   if (controller.now() - one.available_at > Duration::seconds(20)) {
-    return {"Unavailable", copies, true};
+    return {"Unavailable",
+            record.keeps_both_versions() ? copies + ". " + repair_advice(record) : copies, true};
   }
   if (record.stage == Stage::releasing || record.survivor != replication::Survivor::none) {
     return {"Switching"};
@@ -167,6 +187,12 @@ std::string choice_of(const Tracked& one) {
       record.id, record.primary.name, record.id);
 }
 
+std::string repair_advice(const Resource& record) {
+  return fmt::format(
+      "Name the copy that is right: `synod volume repair {} NODE`. Apps read the one on {}",
+      record.id, record.primary.name);
+}
+
 std::vector<conditions::Object> objects_of(const Controller& controller) {
   std::vector<conditions::Object> all;
   for (const auto& [id, one] : controller.all()) {
@@ -176,12 +202,16 @@ std::vector<conditions::Object> objects_of(const Controller& controller) {
                               fmt::format("{} on {} and {}", volume_names(record),
                                           record.primary.name, record.standby.name)};
     if (summary.is_wrong) {
-      object.conditions.push_back(conditions::make(
-          summary.state == "Unavailable" ? "ReplicaUnavailable" : "ReplicaDegraded",
-          "the replicated volume " + volume_names(record) + ": " + summary.message, id,
-          record.name_space));
+      object.conditions.push_back(
+          conditions::make(summary.state == "Unavailable" ? "ReplicaUnavailable"
+                           : summary.state == "Damaged"   ? "ReplicaDamaged"
+                                                          : "ReplicaDegraded",
+                           "the replicated volume " + volume_names(record) + ": " + summary.message,
+                           id, record.name_space));
       if (!one.rival.empty()) {
         object.conditions.back().advice = "Choose one; no task starts on either until then.";
+      } else if (summary.state == "Damaged") {
+        object.conditions.back().advice = repair_advice(record) + ".";
       }
     }
     all.push_back(std::move(object));
@@ -245,6 +275,9 @@ json::Value row_of(const Controller& controller, const Tracked& one) {
        {"ending", record.is_ending},
        {"export_failure", one.export_failure},
        {"synced_percent", synced_percent(one)},
+       {"comparing", record.integrity.comparison != 0},
+       {"compared_at_ms", record.integrity.compared_at_ms},
+       {"differing_kib", record.integrity.differing_kib},
        {"redundant", summary.is_redundant},
        {"state", summary.state},
        {"message", summary.message}});

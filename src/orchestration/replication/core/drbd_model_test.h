@@ -19,6 +19,8 @@ struct ModelMachine {
   Resource stored = {};
   std::set<int> writes = {};
   Disk flags = Disk::inconsistent;
+  int block = 0;           // the version of one that no task writes
+  bool is_marked = false;  // that block, by a comparison
   // Of its connection.
   std::string peer = {};
   bool discards = false;
@@ -32,6 +34,7 @@ class DrbdModel {
   std::set<std::pair<std::string, std::string>> cut;  // one way
   std::set<int> acknowledged;
   std::string violation;
+  bool may_overwrite = false;  // the marked block
 
   ModelMachine& at(const std::string& id) { return machines.at(std::stoul(id)); }
 
@@ -75,7 +78,9 @@ class DrbdModel {
     Device& device = one.copy.device;
     if (const ModelMachine* peer = live_peer(one)) {
       device.peer_disk = peer->copy.device.disk;
+      compare(one, at(one.peer));
       if (one.is_target && device.disk != Disk::failed && device.peer_disk == Disk::up_to_date) {
+        copy_block(at(one.peer), one);
         one.writes = peer->writes;
         one.is_target = false;
         set_disk(one, Disk::up_to_date);
@@ -94,6 +99,7 @@ class DrbdModel {
       case Step::record: setup.epoch = (one.stored = record).epoch; break;
       case Step::remove: one = {one.id, true, one.has_bad_disk}; break;
       case Step::create:
+        check_consent(one.is_marked && record.integrity.differing_kib > 0);
         one = {one.id, true, one.has_bad_disk, {}, record};
         setup = {record.epoch,
                  (record.primary.id == one.id ? record.primary : record.standby).copy};
@@ -101,6 +107,7 @@ class DrbdModel {
       case Step::attach:
         setup.is_attached = !one.has_bad_disk;
         device = one.has_bad_disk ? Device() : Device{Link::standalone, one.flags};
+        mark(one, one.is_marked);
         break;
       case Step::link: setup.links = record.names(); break;
       case Step::connect:
@@ -137,6 +144,10 @@ class DrbdModel {
       case Step::mount:
         one.copy.files = {.is_mounted = device.is_primary, .volumes = record.names()};
         break;
+      case Step::verify:
+        one.copy.files.comparison = live_peer(one) == nullptr ? 0 : record.integrity.comparison;
+        one.copy.files.is_compared = false;
+        break;
       case Step::unmount: one.copy.files = {}; break;
       default: violation = std::string("unexpected step ") + to_string(step);
     }
@@ -150,6 +161,42 @@ class DrbdModel {
   }
 
  private:
+  static void mark(ModelMachine& one, bool is_marked) {
+    one.is_marked = is_marked;
+    one.copy.device.out_of_sync_kib = is_marked ? 4 : 0;
+  }
+
+  // It finds the block at one time, and ends at a later one.
+  static void compare(ModelMachine& one, ModelMachine& peer) {
+    Files& files = one.copy.files;
+    if (files.comparison == 0 || files.is_compared || one.copy.device.disk != Disk::up_to_date ||
+        peer.copy.device.disk != Disk::up_to_date) {
+      return;
+    }
+    if (one.block != peer.block && !(one.is_marked && peer.is_marked)) {
+      mark(one, true);
+      mark(peer, true);
+    } else {
+      files.is_compared = true;
+      files.is_verify_due = false;
+    }
+  }
+
+  void check_consent(bool is_needed) {
+    if (is_needed && !may_overwrite) {
+      violation = "a block that was found to differ is overwritten without consent";
+    }
+  }
+
+  void copy_block(ModelMachine& source, ModelMachine& target) {
+    check_consent(source.is_marked && target.is_marked && source.block != target.block);
+    if (source.is_marked || target.is_marked || target.writes.empty()) {
+      target.block = source.block;
+    }
+    mark(source, false);
+    mark(target, false);
+  }
+
   static void set_disk(ModelMachine& one, Disk disk) {
     if (one.copy.device.disk > Disk::failed) {
       one.copy.device.disk = disk;
@@ -160,6 +207,7 @@ class DrbdModel {
   // It does not freeze if it knew its peer to be behind.
   static void lose_link(ModelMachine& one, Link link) {
     Device& device = one.copy.device;
+    one.copy.files.comparison = 0;
     if (std::exchange(device.link, link) == Link::connected && !is_behind(device.peer_disk)) {
       device.peer_disk = Disk::unknown;
       device.is_frozen = device.is_primary;
@@ -199,8 +247,14 @@ class DrbdModel {
         admits_diskless(b.copy.device, a.copy.device)) {
       return;
     }
-    a.is_target = takes_from(a, b);
-    b.is_target = takes_from(b, a);
+    // A copy that was outdated gets the marked blocks even if it has missed no write.
+    const auto is_target = [](const ModelMachine& one, const ModelMachine& other) {
+      return takes_from(one, other) ||
+             (one.discards && one.writes == other.writes && other.flags == Disk::consistent &&
+              (one.is_marked || other.is_marked));
+    };
+    a.is_target = is_target(a, b);
+    b.is_target = is_target(b, a);
     const auto refuses = [](const ModelMachine& one, const ModelMachine& other) {
       return one.copy.device.disk == Disk::failed ||
              (one.copy.device.is_primary && (one.is_target || other.copy.device.is_primary));

@@ -1,6 +1,7 @@
 #include "orchestration/replication/core/leader.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace synod::replication {
 namespace {
@@ -77,16 +78,77 @@ bool must_work_alone(const Resource& record, const Observation& seen) {
   const Device& device = seen.primary->device;
   const bool is_current = record.sync == Sync::current;
   if (device.link == Link::connected) {
-    // Blocks that a verification has found to differ are copied at the next connection.
+    // Blocks that a comparison has found to differ are copied at the next connection.
     return device.peer_disk == Disk::failed ||
-           (is_current && device.peer_disk == Disk::up_to_date && device.out_of_sync_kib > 0);
+           (is_current && device.peer_disk == Disk::up_to_date && device.out_of_sync_kib > 0 &&
+            record.integrity.comparison == 0 && !record.keeps_both_versions());
   }
   return device.is_frozen || is_current ||
          (!device.is_primary && seen.unchanged >= connect_patience);
 }
 
+// While the standby is current, DRBD marks a block only if a comparison finds it to differ, or if
+// a disk fails or the primary crashes. The marks outlast the connection.
+void note_differences(Resource& record, const Observation& seen, Bug bug) {
+  Integrity& known = record.integrity;
+  const auto has_failed = [](const std::optional<Copy>& copy) {
+    return copy && (copy->device.disk == Disk::failed || copy->device.peer_disk == Disk::failed);
+  };
+  const bool is_comparing = known.comparison != 0;
+  if (record.sync != Sync::current || known.differing_kib > 0 || has_failed(seen.primary) ||
+      has_failed(seen.standby) || (is_comparing && known.unerased_from_mib >= 0)) {
+    return;
+  }
+  const bool counts_alone = is_comparing && bug != Bug::interrupted_comparison_ignored;
+  const bool is_calm = record.survivor == Survivor::none && has_link(seen.primary, Link::connected);
+  if (seen.primary && is_up_to_date(seen.primary) && (counts_alone || is_calm)) {
+    known.differing_kib = seen.primary->device.out_of_sync_kib;
+  } else if (seen.standby && counts_alone) {
+    known.differing_kib = seen.standby->device.out_of_sync_kib;
+  }
+}
+
+// Precondition: the copies are connected and current.
+void follow_comparison(Resource& record, const Copy& primary, WallTime wall) {
+  Integrity& known = record.integrity;
+  const std::int64_t marked_kib = primary.device.out_of_sync_kib;
+  const bool is_unerased = known.unerased_from_mib >= 0;
+  if (known.comparison == 0) {
+    if (primary.files.size_mib < record.size_mib) {
+      return;  // DRBD does not grow while it compares
+    }
+    // A repair is checked by another comparison.
+    const bool is_repaired =
+        known.differing_kib > 0 && !record.keeps_both_versions() && marked_kib == 0;
+    if (is_repaired || (known.differing_kib == 0 && (is_unerased || primary.files.is_verify_due))) {
+      known.comparison = record.epoch + 1;
+      known.differing_kib = 0;
+      known.kept.clear();
+    }
+  } else if (primary.files.comparison == known.comparison && primary.files.is_compared) {
+    known.comparison = 0;
+    known.unerased_from_mib = -1;
+    if (is_unerased) {
+      record.survivor = marked_kib > 0 ? Survivor::primary : Survivor::none;
+    } else {
+      known.compared_at_ms = wall.millis;
+      known.differing_kib = std::max(known.differing_kib, marked_kib);
+    }
+  }
+}
+
+void note_new_space(Resource& record, const Observation& seen, std::int64_t from_mib) {
+  if (record.integrity.unerased_from_mib < 0 &&
+      ((seen.primary && seen.primary->setup.is_in_group) ||
+       (seen.standby && seen.standby->setup.is_in_group))) {
+    record.integrity.unerased_from_mib = from_mib;
+  }
+}
+
 void decide_copies(Resource& record, const Observation& seen, Bug bug) {
-  const bool leads = is_working(seen.primary) && is_up_to_date(seen.primary);
+  note_differences(record, seen, bug);
+  const bool leads =
+      is_working(seen.primary) && is_up_to_date(seen.primary) && !record.keeps_both_versions();
   const bool rebuilds =
       leads && seen.spare && seen.standby_useless >= rebuild_after && bug != Bug::never_rebuilds;
   if (record.survivor != Survivor::none) {
@@ -107,7 +169,8 @@ void decide_copies(Resource& record, const Observation& seen, Bug bug) {
     record.survivor = Survivor::standby;
   } else if (rebuilds || must_work_alone(record, seen)) {
     record.survivor = Survivor::primary;
-  } else if (seen.primary && seen.standby) {
+  } else if (seen.primary && seen.standby &&
+             (record.integrity.comparison == 0 || seen.standby->setup.is_attached)) {  // its marks
     const bool are_equal = has_link(seen.primary, Link::connected) && is_up_to_date(seen.standby) &&
                            seen.primary->device.peer_disk == Disk::up_to_date &&
                            (is_up_to_date(seen.primary) || is_diskless(seen));
@@ -137,8 +200,8 @@ void follow_files(Resource& record, const Files& files, const Observation& seen)
   const std::int64_t size =
       std::min({std::max(wanted, seen.size_mib_wanted), seen.size_mib_allowed, size_mib_max});
   if (size >= record.size_mib + size_mib_min && record.sync == Sync::current &&
-      files.size_mib >= record.size_mib) {
-    record.size_mib = size;
+      files.size_mib >= record.size_mib && record.integrity.comparison == 0) {
+    note_new_space(record, seen, std::exchange(record.size_mib, size));
   }
   if (record.volumes.empty() || (record.stage == Stage::exporting && files.is_exported)) {
     record.stage = Stage::deleting;
@@ -163,7 +226,12 @@ Stage due_stage(const Resource& record, const Files& files, const Observation& s
     return fits && is_clear && seen.may_import && record.sync == Sync::current ? Stage::importing
                                                                                : Stage::serving;
   }
-  return (seen.wants_switch || is_diskless(seen)) && can_take_over(record, seen, Bug::none)
+  // After a switchover, only the new primary's version could be kept without a loss.
+  const Integrity& known = record.integrity;
+  const bool switches = known.differing_kib == 0
+                            ? seen.wants_switch
+                            : known.kept == record.standby.id && known.comparison == 0;
+  return (switches || is_diskless(seen)) && can_take_over(record, seen, Bug::none)
              ? Stage::releasing
              : Stage::serving;
 }
@@ -182,6 +250,9 @@ Decision decide(const Resource& record, const Observation& seen, Bug bug) {
                  : is_made                          ? Stage::serving
                  : seen.unchanged >= stage_patience ? Stage::deleting
                                                     : Stage::creating;
+    if (next.stage == Stage::serving) {
+      note_new_space(next, seen, 0);
+    }
     return decision;
   }
   if (record.stage == Stage::deleting) {
@@ -196,6 +267,10 @@ Decision decide(const Resource& record, const Observation& seen, Bug bug) {
   Stage due = next.stage;
   if (next == record && record.survivor == Survivor::none && seen.primary && is_mounted) {
     follow_files(next, seen.primary->files, seen);
+    if (next == record && record.sync == Sync::current && has_link(seen.primary, Link::connected) &&
+        is_up_to_date(seen.primary)) {
+      follow_comparison(next, *seen.primary, seen.wall);
+    }
     if (next == record && record.stage == Stage::serving) {
       due = due_stage(record, seen.primary->files, seen);
       next.stage = seen.has_users ? next.stage : due;

@@ -3,6 +3,7 @@
 // Invariants  R1 a copy works alone only after it has disconnected, and was up to date afterwards.
 //             R2 a stale copy marks itself as outdated before it connects again.
 //             R3 only reports of the record's own epoch count.
+//             R4 a block that a comparison has found to differ is overwritten only as a user says.
 // Purity      Functions of their arguments. Times decide when something happens, never whether it
 //             is safe.
 #pragma once
@@ -32,6 +33,7 @@ struct Observation {
   bool may_import = true;
   std::int64_t size_mib_wanted = 0;
   std::int64_t size_mib_allowed = 0;  // by the quota and the nodes' free space
+  WallTime wall = {};
 };
 
 struct Decision {

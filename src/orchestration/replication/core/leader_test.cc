@@ -86,5 +86,64 @@ TEST(ReplicationLeader, AnInterruptedExportFailsOver) {
   EXPECT_EQ(next.stage, Stage::serving);
 }
 
+class ReplicationComparison : public testing::Test {
+ protected:
+  void decide_next() { record_ = with_next_epoch(decide(record_, seen_).next, 0); }
+
+  void find(std::int64_t kib, bool has_ended) {
+    primary().device.out_of_sync_kib = kib;
+    primary().files.comparison = record_.integrity.comparison;
+    primary().files.is_compared = has_ended;
+    primary().files.is_verify_due = !has_ended;
+    for (int round = 0; round < 3; ++round) {
+      decide_next();
+    }
+  }
+
+  Copy& primary() { return *seen_.primary; }  // NOLINT(bugprone-unchecked-optional-access)
+
+  Resource record_{.stage = Stage::serving,
+                   .sync = Sync::current,
+                   .primary = {"a"},
+                   .standby = {"b"},
+                   .volumes = {{"db", Content::ready}},
+                   .size_mib = 64};
+  Observation seen_{.primary = Copy{{Link::connected, Disk::up_to_date, Disk::up_to_date, true},
+                                    {},
+                                    {.is_mounted = true, .size_mib = 64, .volumes = {"db"}}},
+                    .standby = Copy{{Link::connected, Disk::up_to_date}, {.links = {"db"}}},
+                    .used = {"db"},
+                    .wall = {1234}};
+};
+
+TEST_F(ReplicationComparison, RunsToItsEndAndOverwritesNothing) {
+  find(0, false);
+  find(4, false);
+  EXPECT_EQ(record_.integrity.differing_kib, 4);
+  seen_.wants_switch = true;
+  find(12, true);
+  EXPECT_EQ(record_.integrity, (Integrity{.compared_at_ms = 1234, .differing_kib = 12}));
+  EXPECT_EQ(record_.survivor, Survivor::none);
+  EXPECT_EQ(record_.stage, Stage::serving);
+}
+
+TEST_F(ReplicationComparison, ThatAnOlderAgentBeganCountsToo) {
+  find(4, true);
+  EXPECT_TRUE(record_.keeps_both_versions());
+}
+
+TEST_F(ReplicationComparison, TakesNewSpaceInLvmFromThePrimary) {
+  primary().setup.is_in_group = true;
+  seen_.size_mib_wanted = seen_.size_mib_allowed = 256;
+  decide_next();
+  EXPECT_EQ(record_.integrity, Integrity{.unerased_from_mib = 64});
+  primary().files.size_mib = 256;
+  decide_next();
+  find(4, false);
+  find(8, true);
+  EXPECT_EQ(record_.integrity, Integrity());
+  EXPECT_EQ(record_.survivor, Survivor::primary);
+}
+
 }  // namespace
 }  // namespace synod::replication

@@ -140,7 +140,7 @@ Steps device_steps(const Resource& record, const std::string& self, const Copy& 
   Steps steps = is_primary ? primary_steps(record, copy) : Steps();
   const bool connects = record.sync == Sync::syncing && record.survivor == Survivor::none &&
                         device.link == Link::standalone && device.disk != Disk::failed &&
-                        !device.is_frozen;
+                        !device.is_frozen && !record.keeps_both_versions();
   std::ranges::copy(
       steps_if({
           {is_stale && device.disk > Disk::outdated, Step::outdate},
@@ -180,7 +180,9 @@ Steps file_steps(const Resource& record, const std::string& self, const Copy& co
        Step::import_volumes},
       {is_redundant && files.size_mib < record.size_mib && copy.setup.size_mib >= record.size_mib,
        Step::grow},
-      {is_redundant && files.is_verify_due, Step::verify},
+      {is_redundant && record.integrity.comparison != 0 &&
+           files.comparison != record.integrity.comparison,
+       Step::verify},
   });
 }
 

@@ -39,6 +39,18 @@ enum class Survivor : std::uint8_t { none, primary, standby };
 
 enum class Content : std::uint8_t { to_create, to_import, ready };
 
+// What is known about damage. A node or leader of 0.8.0 drops all of it from a record.
+struct Integrity {
+  std::int64_t comparison = 0;      // the epoch in which the running one was ordered
+  std::int64_t compared_at_ms = 0;  // when the last one ended
+  std::int64_t differing_kib = 0;
+  std::string kept = {};  // the node whose version of these blocks a user has chosen
+  // From here on, the copies have never been equal, because LVM does not erase. -1: nowhere.
+  std::int64_t unerased_from_mib = -1;
+
+  friend bool operator==(const Integrity&, const Integrity&) = default;
+};
+
 struct Resource {
   std::string id = {};
   std::int64_t number = 0;
@@ -59,7 +71,12 @@ struct Resource {
   // A random word for each restore of the cluster that it has come through. Two restores of one
   // backup use the same epochs, so only this orders their records.
   std::string lineage = {};
+  Integrity integrity = {};
 
+  // A new connection would copy the primary's version of the differing blocks over the other.
+  bool keeps_both_versions() const {
+    return integrity.differing_kib > 0 && integrity.kept != primary.id;
+  }
   bool has_member(const std::string& node) const {
     return primary.id == node || standby.id == node;
   }
@@ -118,6 +135,8 @@ struct Files {
   std::set<std::string> volumes = {};
   std::set<std::string> removed = {};   // by a user
   std::set<std::string> imported = {};  // copied and verified; the originals are still in place
+  std::int64_t comparison = 0;          // begun on the present connection
+  bool is_compared = false;             // it has run to its end
 };
 
 struct Copy {
@@ -139,6 +158,7 @@ enum class Bug : std::uint8_t {
   restored_record_trusted,
   never_rebuilds,
   restores_not_told_apart,
+  interrupted_comparison_ignored,
 };
 
 }  // namespace synod::replication

@@ -30,6 +30,11 @@ class Simulation {
     }
     repair();
     bool is_redundant = settle();
+    drbd_.at(record_.primary.id).copy.files.is_verify_due = true;
+    if (is_redundant && settle() &&
+        drbd_.at(record_.primary.id).block != drbd_.at(record_.standby.id).block) {
+      return "the copies differ after a comparison";
+    }
     drbd_.power_off(drbd_.at((chance_.below(2) == 0 ? record_.primary : record_.standby).id));
     is_redundant = is_redundant && settle();
     return !drbd_.violation.empty() ? drbd_.violation : is_redundant ? "" : "redundancy stays lost";
@@ -65,14 +70,29 @@ class Simulation {
   bool settle() {
     for (int turn = 0; turn < 12'000 && drbd_.violation.empty(); ++turn) {
       take_turn();
+      if (turn % 100 == 99) {
+        keep_copy(record_.primary.id);
+      }
       const Observation seen = observe();
       if (turn > 200 && now_ - changed_at_ > 100 && !is_in_doubt_ &&
           record_.sync == Sync::current && is_available(record_, seen, "data") &&
-          is_standby_useful(record_, seen)) {
+          is_standby_useful(record_, seen) && record_.integrity.differing_kib == 0) {
         return true;
       }
     }
     return false;
+  }
+
+  // As `volume repair` does.
+  void keep_copy(const std::string& node) {
+    if (!storing_ && !is_in_doubt_ && record_.keeps_both_versions() &&
+        (node == record_.primary.id ||
+         (node == record_.standby.id && record_.sync == Sync::current))) {
+      Resource next = record_;
+      next.integrity.kept = node;
+      drbd_.may_overwrite = true;
+      store(next);
+    }
   }
 
   void repair() {
@@ -92,7 +112,7 @@ class Simulation {
 
   void fault() {
     ModelMachine& one = drbd_.machines.at(chance_.below(3));
-    switch (chance_.below(19)) {
+    switch (chance_.below(22)) {
       case 0: power_off(one); break;
       case 1: one.has_bad_disk = true; break;
       case 2:
@@ -115,6 +135,9 @@ class Simulation {
       case 12: now_ += chance_.below(4) == 0 ? 2000 : 100; break;  // no clock is trusted
       case 13: agents_[one.id].order.reset(); break;  // its agent restarts, and its step runs on
       case 14: change_leader(); break;
+      case 15: one.block = static_cast<int>(now_); break;
+      case 16: drbd_.at(record_.primary.id).copy.files.is_verify_due = true; break;
+      case 17: keep_copy(one.id); break;
       default: repair();
     }
   }
@@ -171,6 +194,7 @@ class Simulation {
     }
     std::erase_if(drbd_.acknowledged, [&one](int write) { return !one.writes.contains(write); });
     ++consents_;
+    drbd_.may_overwrite = true;
     store(forced_onto(own, one.id));
     for (int turn = 0; turn < 1000 && !one.copy.setup.is_open; ++turn) {  // as the command waits
       take_turn();
@@ -200,6 +224,12 @@ class Simulation {
     if (has_leader_ && chance_.below(3) == 0) {
       run_leader();
     }
+    // A failed disk hides the marks of a comparison among those of the writes that it misses.
+    const auto has_failed = [](const auto& one) { return one.copy.device.disk == Disk::failed; };
+    drbd_.may_overwrite =
+        std::ranges::any_of(drbd_.machines, &ModelMachine::is_marked) &&
+        (drbd_.may_overwrite ||
+         (record_.integrity.differing_kib == 0 && std::ranges::any_of(drbd_.machines, has_failed)));
     if (now_ % 16 == 0 && drbd_.violation.empty() && !drbd_.has_complete_copy()) {
       drbd_.violation = "no copy has all acknowledged writes";
     }
@@ -312,7 +342,8 @@ TEST(ReplicationSimulation, LosesNoWriteAndBecomesRedundantAgain) {
 TEST(ReplicationSimulation, FindsPlantedBugs) {
   for (const Bug bug :
        {Bug::promotes_while_syncing, Bug::resumes_before_eviction, Bug::survivor_not_checked,
-        Bug::restored_record_trusted, Bug::never_rebuilds, Bug::restores_not_told_apart}) {
+        Bug::restored_record_trusted, Bug::never_rebuilds, Bug::restores_not_told_apart,
+        Bug::interrupted_comparison_ignored}) {
     std::string found;
     for (std::uint64_t seed = 0; seed < 5000 && found.empty(); ++seed) {
       found = Simulation(seed, bug).run();
