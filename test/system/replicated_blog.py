@@ -43,7 +43,7 @@ def survives(rig, client, node, fault, waits_for_spare):
     try:
         eventually(lambda: client.works(begin + 25), 120)  # by then the master has given up the node
         if has_copy and waits_for_spare:
-            eventually(lambda: demand(node not in copies(rig, PROJECT), 'it still has a copy'), 400)
+            eventually(lambda: demand(node not in copies(rig, PROJECT), 'it still has a copy'), 1000)
             print(f'            two copies again after {time.monotonic() - begin:.0f} s')
     finally:
         node.power_on() if fault == 'power' else node.regain_network()

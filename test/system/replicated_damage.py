@@ -122,7 +122,28 @@ def stale_copy(rig, db):
     demand(compare(rig, db.copies()[0]) == 0 and block_on(primary, block) != 'garbage', 'the damage stays')
 
 
-CHECKS = (another_user, trim, host_name, damaged_primary, lost_connection, stale_copy)
+def replaced_copy(rig, db):
+    """The primary is lost while a spare replaces the standby, which then has the only whole copy."""
+    (primary, standby), kept = db.copies(), dict(db.acknowledged)
+    standby.lose_power()
+    [spare] = rig.add_guests(1)
+    spare.shell('printf \'#!/bin/sh\\n[ $1 = connect ] || exec /usr/sbin/drbdsetup "$@"\' >/usr/local/bin/drbdsetup; '
+                'chmod +x /usr/local/bin/drbdsetup')
+    eventually(lambda: demand(row(rig)['standby'] in (str(spare), spare.address), str(row(rig))), 300, 2)
+    primary.lose_power()
+    spare.shell('rm /usr/local/bin/drbdsetup')
+    standby.power_on()
+    eventually(lambda: demand('older copy that is whole' in row(rig)['message'], str(row(rig))), 180, 2)
+    db.acknowledged = kept
+    demand('--lose-data' in (said := rig.synod(f'volume promote shop/db {standby.address}', code=1)), said)
+    rig.synod(f'volume promote shop/db {standby.address} --lose-data', user='ann', timeout=200)
+    db.writes(standby)
+    demand(db.copies(within=300) == [standby, spare], 'the spare has no copy')
+    primary.power_on()
+    eventually(lambda: primary.shell('test -z "$(ls /var/lib/synod/agent/replicas)"'), 180)
+
+
+CHECKS = (another_user, trim, host_name, damaged_primary, lost_connection, stale_copy, replaced_copy)
 
 
 def test(rig, check):

@@ -8,7 +8,8 @@ import time
 from machines.checks import demand, eventually
 from machines.router import CLIENTS
 
-LABELS = {'synod.storage.replicas': '2', 'synod.storage.size': '128'}
+QUICK_REBUILD = {'synod.storage.rebuild_after': '90s'}
+LABELS = {'synod.storage.replicas': '2', 'synod.storage.size': '128', **QUICK_REBUILD}
 # It first tells what it has.
 WRITER = """cat /data/log; echo; echo ready
 while read n; do echo " $n" >>/data/log && sync /data/log /data && echo $n || exit; done"""
@@ -32,7 +33,8 @@ class Ledger:
     def persistent_app(self, size=128, **more):
         volumes = [{'containerPath': 'data', 'persistent': {'size': size, 'replicas': 2}},
                    {'containerPath': '/data', 'hostPath': 'data/ledger'}]
-        return self.app(container={'type': 'DOCKER', 'docker': {'image': 'busybox'}, 'volumes': volumes}, **more)
+        return self.app(container={'type': 'DOCKER', 'docker': {'image': 'busybox'}, 'volumes': volumes},
+                        labels=QUICK_REBUILD, **more)
 
     def serve(self, stream, peer, _):
         with contextlib.suppress(OSError):

@@ -49,6 +49,13 @@ Status check_right(const access::Pass& pass, const std::string& name_space) {
 // The next record to store; nullopt: all is as requested.
 using Next = Result<std::optional<Resource>>;
 
+Next with_consent(const Resource& forced, bool loses_data) {
+  return loses_data ? Next(std::optional(forced))
+                    : rejected(
+                          "the other copy may have later writes, which would be lost for good. To "
+                          "accept that, pass --lose-data");
+}
+
 Next replicate(Controller& controller, const access::Pass& pass, const std::string& target,
                bool loses_data) {
   std::optional<Resource> next;
@@ -99,6 +106,9 @@ Next end_replication(const Controller& controller, const Tracked& one, bool lose
         return rejected(member.name + " still has a copy: use `synod volume promote`");
       }
     }
+    if (const auto older = controller.former_copies(record); !older.empty()) {
+      return rejected(older.front().name + " still has a copy: use `synod volume promote`");
+    }
     record.stage = Stage::deleting;
     return loses_data ? Next(std::optional(record))
                       : rejected("no copy is available. To delete both copies, pass --lose-data");
@@ -121,14 +131,19 @@ Next end_replication(const Controller& controller, const Tracked& one, bool lose
 Next promote(Controller& controller, const Tracked& one, const std::string& agent,
              bool loses_data) {
   const Resource& record = record_for(agent, one.record, one.found);
+  const bool is_down =
+      one.is_in_doubt || controller.now() - one.available_at > Duration::seconds(20);
+  for (const replication::Member& former : controller.former_copies(record)) {
+    if (former.id == agent && is_down && !one.is_in_doubt) {
+      return with_consent(forced_back_onto(record, former), loses_data);
+    }
+  }
   if (!record.has_member(agent)) {
     return rejected("the copies are on " + record.primary.name + " and " + record.standby.name);
   }
   if (one.is_confirmed && agent == one.record.primary.id) {
     return std::optional(one.record);  // instead of its rival
   }
-  const bool is_down =
-      one.is_in_doubt || controller.now() - one.available_at > Duration::seconds(20);
   const bool is_complete = record.names(replication::Content::to_import).empty()
                                ? record.stage != Stage::creating
                                : is_down && !record.names(replication::Content::ready).empty();
@@ -153,10 +168,7 @@ Next promote(Controller& controller, const Tracked& one, const std::string& agen
       (!one.is_in_doubt && node->copies.at(record.id).device.disk < replication::Disk::outdated)) {
     return rejected("that copy cannot take over now; see `synod volume ls`");
   }
-  return loses_data ? Next(std::optional(forced_onto(record, agent)))
-                    : rejected(
-                          "the other copy may have later writes, which would be lost for good. To "
-                          "accept that, pass --lose-data");
+  return with_consent(forced_onto(record, agent), loses_data);
 }
 
 // The core then makes that copy the primary, and overwrites the blocks that differ on the other.
@@ -175,10 +187,7 @@ Next keep_copy(const Tracked& one, const std::string& agent, bool loses_data) {
     if (!standby || standby->device.disk < replication::Disk::outdated) {
       return rejected("that copy cannot take over now; see `synod volume ls`");
     }
-    return loses_data ? Next(std::optional(forced_onto(record, agent)))
-                      : rejected(
-                            "that copy may lack later writes, which would be lost for good. To "
-                            "accept that, pass --lose-data");
+    return with_consent(forced_onto(record, agent), loses_data);
   }
   return record == one.record ? std::nullopt : std::optional(record);
 }

@@ -209,6 +209,8 @@ std::string Controller::why_not(const core::App& app) const {
       asks && label->second != "2" ? "the label synod.storage.replicas must be 1 or 2"
       : size_mib_of(app) < 0
           ? "the label synod.storage.size must be a number of MiB from 64 to 1048576"
+      : !rebuild_after_of(app)
+          ? "the label synod.storage.rebuild_after must be a duration of at least 30s, such as 10m"
       : !unfit.empty() ? unfit
       : names.empty()  ? "it has no named volume"
       : std::ranges::count_if(all_, holds_one) > 1
@@ -519,14 +521,14 @@ bool Controller::has_no_copy(const Tracked& one, const std::string& agent) const
 void Controller::find_removed_nodes(const Polls& polls) {
   std::set<std::string> absent;
   for (const auto& [agent, poll] : polls) {
-    if (links_.silent_for(agent) > absent_node_patience) {
+    if (links_.silent_for(agent) > Duration::seconds(30)) {
       absent.insert(agent);
     }
   }
   if (absent.empty() || now() < lists_nodes_at_) {
     return;
   }
-  lists_nodes_at_ = now() + Duration::seconds(600);
+  lists_nodes_at_ = now() + Duration::seconds(60);
   callbacks_.all_nodes(scope_.wrap([this, absent](const RestoreSearch::Names& all) {
     removed_ = absent;
     std::erase_if(removed_, [&all](const std::string& agent) { return all.contains(agent); });

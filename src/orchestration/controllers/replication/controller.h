@@ -108,6 +108,8 @@ class Controller {
   Users users_of(const replication::Resource& record) const;
   // As of the last snapshot, which is taken at least every 20 s.
   const placement::Node* node_of(const replication::Member& member) const;
+  // Copies that have been replaced, but are whole. They lack the writes since then.
+  std::vector<replication::Member> former_copies(const replication::Resource& record) const;
 
  private:
   std::string why_not_pinned(const core::App& app) const;
@@ -130,6 +132,7 @@ class Controller {
   void observe(Tracked& one, const Planner& quotas);
   bool are_both_leaving(const replication::Resource& record) const;
   const placement::Node* recent_node(const Tracked& one, const replication::Member& member) const;
+  void observe_spare(Tracked& one, bool needs_third_node);
   void observe_users(Tracked& one);
   void observe_cordon(Tracked& one);
   void note_drained(const core::Update& update);
@@ -160,7 +163,7 @@ class Controller {
   std::map<std::string, std::string> unreplicated_;  // by app: why
   std::map<std::string, Instant> leaving_until_;     // by node
   std::map<std::string, int> failures_;
-  std::set<std::string> removed_;  // nodes that have been silent for a day, too
+  std::set<std::string> removed_;  // of the silent nodes
   Instant lists_nodes_at_;
   forecast::SnapshotPtr nodes_;
   Instant nodes_asked_at_;

@@ -250,7 +250,7 @@ TEST_F(ReplicationController, AnotherNamespaceDoesNotKeepAVolumeFromItsSecondCop
     return record.primary.id + (record.sync == replication::Sync::current ? record.standby.id : "");
   };
   in_store(resource("1", "2", 1));
-  lead(1);
+  lead_with(1, {app_with("db", {{core::replicas_label, "2"}, {rebuild_label, "90s"}})});
   run([this] { cluster().add_other_volume("3"); });
   ASSERT_EQ(copies_with({"1", "3"}), "13");
   const volumes::Catalog& catalog = cluster().controller->core().volumes();
@@ -545,7 +545,7 @@ TEST_F(ReplicationController, AFailoverToADrainedNodeEndsOnASpare) {
   in_store(resource("1", "2", 1));
   cluster().agents.at("1").is_on = false;
   cluster().agents.at("2").is_cordoned = true;
-  core::Record record = app_with("db");
+  core::Record record = app_with("db", {{rebuild_label, "90s"}});
   record.app.instances = 1;
   lead_with(1, {record});
   world_.run_for(Duration::seconds(100));
@@ -635,7 +635,7 @@ TEST_P(ReplicationImport, ContinuesWhenItsNodeReturnsAfterAFailover) {
   record.volumes["local"] = replication::Content::to_import;
   in_store(record);
   cluster().agents.at("1").is_on = false;
-  core::Record app = app_with("db");
+  core::Record app = app_with("db", {{rebuild_label, "90s"}});
   app.app.instances = 1;
   app.app.claims.push_back({volumes::Kind::named, "local", true});
   run([&] {

@@ -36,6 +36,7 @@ struct FakeAgent {
   bool is_full = false;
   bool is_emptied = false;  // by a drain; it is cordoned too
   std::int64_t free_disk_milli = 0;
+  bool catches_up = true;
 };
 
 class FakeCluster : public operations::Store {
@@ -209,7 +210,8 @@ class FakeCluster : public operations::Store {
       if (record.stage == Stage::exporting && record.primary.id == self) {
         add_local_volume(*record.names().begin(), self);
       }
-      if (record.stage == Stage::deleting || record.former.contains(self)) {
+      if (record.stage == Stage::deleting ||
+          (record.former.contains(self) && record.sync == replication::Sync::current)) {
         agent.copies.erase(record.id);
       }
     }
@@ -223,6 +225,9 @@ class FakeCluster : public operations::Store {
       if (agent.has_other_volume) {
         seen.setup.links = seen.files.volumes = {};
         seen.setup.is_aliased = true;
+      }
+      if (!agent.catches_up) {
+        seen.device.disk = replication::Disk::inconsistent;
       }
       json::Value copy = to_json(seen);
       copy.set("mounted", agent.mounts && copy["mounted"].as_bool());

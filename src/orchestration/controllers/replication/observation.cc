@@ -63,19 +63,55 @@ void Controller::observe(Tracked& one, const Planner& quotas) {
   seen.wall = lane_.wall();
   seen.may_import = now() >= one.imports_at;
   seen.size_mib_allowed = std::min(record.size_mib + free_mib, quotas.size_mib_allowed(record));
+  observe_spare(one, needs_third_node);
+  switch_if_shut_out(one);
+  observe_users(one);
+  observe_cordon(one);
+}
+
+void Controller::observe_spare(Tracked& one, bool needs_third_node) {
+  const Resource& record = one.record;
+  replication::Observation& seen = one.seen;
   one.no_spare.clear();
-  const bool has_just_returned = links_.report(record.standby.id) != nullptr &&
-                                 links_.answering_for(record.standby.id) < Duration::seconds(60);
-  if (record.stage != Stage::deleting && seen.standby_useless >= replication::rebuild_after &&
-      !has_just_returned) {
+  if (record.stage == Stage::deleting || seen.standby_useless == Duration()) {
+    return;
+  }
+  const Users users = users_of(record);
+  Duration longest;
+  for (const core::Core::Entry* entry : users) {
+    longest = std::max(longest, rebuild_after_of(entry->app).value_or(Duration()));
+  }
+  seen.rebuild_after = longest == Duration() ? seen.rebuild_after : longest;
+  const bool answers = links_.report(record.standby.id) != nullptr;
+  const placement::Node* primary = node_of(record.primary);
+  seen.needs_spare = needs_third_node || (!answers && removed_.contains(record.standby.id)) ||
+                     leaving_until_.contains(record.primary.id) ||
+                     (primary != nullptr && is_app_shut_out(core_, users, *primary));
+  const bool has_just_returned =
+      answers && links_.answering_for(record.standby.id) < Duration::seconds(60);
+  if (is_rebuild_due(seen) && !has_just_returned) {
     need_survey();
     const auto spare = planner().choose_node(record, needs_third_node ? one.needed_node : "");
     seen.spare = spare ? std::optional(*spare) : std::nullopt;
     one.no_spare = spare ? "" : spare.error().message;
   }
-  switch_if_shut_out(one);
-  observe_users(one);
-  observe_cordon(one);
+}
+
+std::vector<replication::Member> Controller::former_copies(const Resource& record) const {
+  std::vector<replication::Member> whole;
+  for (const std::string& agent : record.former) {
+    const NodeReport* report = links_.report(agent);
+    if (report == nullptr || !report->copies.contains(record.id)) {
+      continue;
+    }
+    const replication::Copy& copy = report->copies.at(record.id);
+    const placement::Node* node = node_of({agent});
+    if (copy.setup.epoch == record.epoch && copy.device.disk >= replication::Disk::outdated) {
+      whole.push_back({agent, node == nullptr ? report->address : node->name, report->address,
+                       copy.setup.copy});
+    }
+  }
+  return whole;
 }
 
 // Then the drain needs a spare. A cordon alone is no reason to give up a current copy.

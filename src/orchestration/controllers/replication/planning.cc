@@ -9,6 +9,7 @@
 #include "orchestration/services/core/requests.h"
 #include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/placement/filters.h"
+#include "platform/base/text/duration.h"
 
 namespace synod::services::replicas {
 namespace {
@@ -90,6 +91,15 @@ std::int64_t size_mib_of(const core::App& app) {
   const bool is_number = std::from_chars(label->second.data(), end, size).ptr == end;
   return is_number && size >= replication::size_mib_min && size <= replication::size_mib_max ? size
                                                                                              : -1;
+}
+
+std::optional<Duration> rebuild_after_of(const core::App& app) {
+  const auto label = app.labels.find(rebuild_label);
+  if (label == app.labels.end()) {
+    return Duration();
+  }
+  const std::optional<Duration> wait = text::parse_duration(label->second);
+  return wait >= Duration::seconds(30) ? wait : std::nullopt;
 }
 
 bool holds_names(const NodeLinks& links, const Resource& record, const std::string& node) {

@@ -20,6 +20,10 @@ bool holds_any(const replication::Resource& record, const std::string& name_spac
 // The label's value; 0 if there is none, and -1 if it is wrong.
 std::int64_t size_mib_of(const core::App& app);
 
+inline constexpr char rebuild_label[] = "synod.storage.rebuild_after";
+// The label's value; zero if there is none, and nullopt if it is wrong.
+std::optional<Duration> rebuild_after_of(const core::App& app);
+
 // Whether that node has reported that its copy holds the names of the volumes. A node has one
 // volume of each name, so only tasks can reach a copy beside another namespace's volume.
 bool holds_names(const NodeLinks& links, const replication::Resource& record,

@@ -107,10 +107,18 @@ Summary redundancy_of(const Controller& controller, const Tracked& one) {
           false, is_complete};
 }
 
+std::string why_unavailable(const Controller& controller, const Tracked& one) {
+  const Resource& record = one.record;
+  std::string why = copy_in_words(record.primary, one.seen.primary) + ", and " +
+                    copy_in_words(record.standby, one.seen.standby);
+  for (const replication::Member& former : controller.former_copies(record)) {
+    why += "; " + former.name + " has an older copy that is whole";
+  }
+  return record.keeps_both_versions() ? why + ". " + repair_advice(record) : why;
+}
+
 Summary summary_of(const Controller& controller, const Tracked& one) {
   const Resource& record = one.record;
-  const std::string copies = copy_in_words(record.primary, one.seen.primary) + ", and " +
-                             copy_in_words(record.standby, one.seen.standby);
   if (!one.failure.empty() && !record.is_ending) {
     return {"Failed", one.failure, true};
   }
@@ -137,8 +145,7 @@ Summary summary_of(const Controller& controller, const Tracked& one) {
     return {"Creating"};
   }
   if (controller.now() - one.available_at > Duration::seconds(20)) {
-    return {"Unavailable",
-            record.keeps_both_versions() ? copies + ". " + repair_advice(record) : copies, true};
+    return {"Unavailable", why_unavailable(controller, one), true};
   }
   if (record.stage == Stage::releasing || record.survivor != replication::Survivor::none) {
     return {"Switching"};

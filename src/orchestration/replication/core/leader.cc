@@ -10,6 +10,7 @@ constexpr int zxid_epoch_shift = 24;
 constexpr Duration connect_patience = Duration::seconds(10);
 // The machine works, and its agent may only be restarting.
 constexpr Duration connected_failover_after = Duration::seconds(60);
+constexpr Duration urgent_rebuild_after = Duration::seconds(90);
 constexpr Duration stage_patience = Duration::seconds(120);
 
 bool descends_from(const Resource& later, const Resource& earlier) {
@@ -149,8 +150,7 @@ void decide_copies(Resource& record, const Observation& seen, Bug bug) {
   note_differences(record, seen, bug);
   const bool leads =
       is_working(seen.primary) && is_up_to_date(seen.primary) && !record.keeps_both_versions();
-  const bool rebuilds =
-      leads && seen.spare && seen.standby_useless >= rebuild_after && bug != Bug::never_rebuilds;
+  const bool rebuilds = leads && seen.spare && is_rebuild_due(seen) && bug != Bug::never_rebuilds;
   if (record.survivor != Survivor::none) {
     finish_fencing(record, seen, bug);
   } else if (record.sync == Sync::stale) {
@@ -285,6 +285,14 @@ bool is_standby_useful(const Resource& record, const Observation& seen) {
          seen.standby->device.disk > Disk::failed && seen.standby->setup.links == record.names();
 }
 
+bool is_rebuild_due(const Observation& seen) {
+  const bool is_futile =
+      seen.standby && (has_link(seen.standby, Link::connected) ||
+                       seen.standby->device.disk == Disk::failed || !seen.standby->error.empty());
+  return seen.standby_useless >= seen.rebuild_after ||
+         ((is_futile || seen.needs_spare) && seen.standby_useless >= urgent_rebuild_after);
+}
+
 bool needs_other_port(const Resource& record, const Observation& seen) {
   return record.sync == Sync::syncing && record.survivor == Survivor::none && seen.primary &&
          seen.standby &&
@@ -311,6 +319,14 @@ Resource forced_onto(Resource record, const std::string& node) {
   record.survivor = Survivor::none;
   record.stage = record.stage == Stage::releasing ? Stage::serving : record.stage;
   return record;
+}
+
+Resource forced_back_onto(Resource record, const Member& former) {
+  record.former.erase(former.id);
+  record.former.insert(record.primary.id);
+  record.primary = std::exchange(record.standby, former);
+  record.primary.copy = record.epoch + 1;
+  return forced_onto(record, former.id);
 }
 
 bool may_be_restored(const Resource& record, std::int64_t zxid_epoch) {

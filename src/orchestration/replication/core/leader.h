@@ -16,7 +16,7 @@
 namespace synod::replication {
 
 inline constexpr Duration failover_after = Duration::seconds(5);
-inline constexpr Duration rebuild_after = Duration::seconds(90);
+inline constexpr Duration rebuild_after_default = Duration::seconds(600);
 
 struct Observation {
   std::optional<Copy> primary = {};  // a recent report of the record's epoch
@@ -34,6 +34,8 @@ struct Observation {
   std::int64_t size_mib_wanted = 0;
   std::int64_t size_mib_allowed = 0;  // by the quota and the nodes' free space
   WallTime wall = {};
+  Duration rebuild_after = rebuild_after_default;
+  bool needs_spare = false;  // the standby's node is removed, or the apps must leave the primary's
 };
 
 struct Decision {
@@ -44,12 +46,16 @@ struct Decision {
 Decision decide(const Resource& record, const Observation& seen, Bug bug = Bug::none);
 
 bool is_standby_useful(const Resource& record, const Observation& seen);
+// A node may only be rebooting, and then catches up much sooner than a spare.
+bool is_rebuild_due(const Observation& seen);
 // Any task on the host's network can listen on the port while DRBD does not.
 bool needs_other_port(const Resource& record, const Observation& seen);
 // Whether a task can start on this volume.
 bool is_available(const Resource& record, const Observation& seen, const std::string& volume);
 // With a user's consent to lose the writes that only the other copy has.
 Resource forced_onto(Resource record, const std::string& node);
+// The same for a copy that has been replaced. The standby then begins anew.
+Resource forced_back_onto(Resource record, const Member& former);
 
 // A recovery or restore of the cluster skips 256 zxid epochs, and may bring back an old record.
 inline constexpr std::int64_t zxid_epochs_skipped = 256;

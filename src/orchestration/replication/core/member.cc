@@ -124,9 +124,10 @@ Steps device_steps(const Resource& record, const std::string& self, const Copy& 
   }
   const bool is_primary = record.primary.id == self;
   if (record.stage == Stage::deleting || (!is_primary && record.standby.id != self)) {
-    // Until there are two copies again, an old one is better than none.
-    return steps_if(
-        {{record.stage == Stage::deleting || record.sync == Sync::current, Step::remove}});
+    // Until there are two copies again, an old one is better than none. DRBD tells if it is whole.
+    const bool is_needless = record.stage == Stage::deleting || record.sync == Sync::current;
+    return steps_if({{is_needless, Step::remove},
+                     {!is_needless && setup.copy != 0 && !setup.is_attached, Step::attach}});
   }
   const bool is_stale = !is_primary && record.sync == Sync::stale;
   if (setup.copy != (is_primary ? record.primary : record.standby).copy) {

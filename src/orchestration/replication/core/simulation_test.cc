@@ -280,6 +280,7 @@ class Simulation {
     useful_at_ = is_standby_useful(record_, seen) ? now_ : useful_at_;
     seen.standby_useless = since(useful_at_);
     seen.used = {"data"};
+    seen.rebuild_after = Duration::seconds(90);
     seen.wants_switch = leaving_ == record_.primary.id;
     for (const auto& [id, agent] : agents_) {
       if (id != record_.primary.id && id != record_.standby.id && now_ - agent.reported_at < 60) {
