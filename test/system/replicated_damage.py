@@ -122,6 +122,66 @@ def stale_copy(rig, db):
     demand(compare(rig, db.copies()[0]) == 0 and block_on(primary, block) != 'garbage', 'the damage stays')
 
 
+def raise_error(rig, db):
+    primary = db.copies()[0]
+    primary.shell('echo test | tee /sys/fs/ext4/drbd*/trigger_fs_error')
+    db.copies('Damaged')
+    return primary
+
+
+def file_system_error(rig, db):
+    primary = raise_error(rig, db)
+    eventually(lambda: demand('volume repair' in (said := rig.laptop.attempt('synod status').stdout), said))
+    rig.synod('volume repair shop/db', user='ann', timeout=300)
+    db.writes(primary, 180)
+    db.copies()
+
+
+def check_before_mount(rig, db):
+    standby = db.copies()[1]
+    raise_error(rig, db)
+    rig.synod(f'volume promote shop/db {standby.address}', timeout=200)
+    db.writes(standby, 180)
+    demand((count := standby.shell('cat /sys/fs/ext4/drbd*/errors_count')) == '0\n', f'it has {count} errors')
+    db.copies()
+
+
+def break_directory(rig, db, machines):
+    """Returns once ext4 has noticed it."""
+    primary = db.copies()[0]
+    primary.shell(f'mkdir -p {FOLDER}/old; echo kept >{FOLDER}/old/file; sync; '
+                  'fsfreeze -f /run/drbd-synod/*/mount; fsfreeze -u /run/drbd-synod/*/mount')  # empties the journal
+    block = int(primary.shell(f'debugfs -R "blocks /volumes/db/old" {DATA} 2>/dev/null').split()[0])
+    for one in machines:
+        damage(rig, one, block)
+    eventually(lambda: primary.shell(f'echo 3 >/proc/sys/vm/drop_caches; ! cat {FOLDER}/old/file'))
+    db.copies('Damaged')
+
+
+def damaged_directory(rig, db):
+    """The standby has it right, so e2fsck must not run."""
+    primary, standby = db.copies()
+    break_directory(rig, db, [primary])
+    demand('the copy that is right' in (said := rig.synod('volume repair shop/db', code=1, timeout=300)), said)
+    rig.synod(f'volume repair shop/db {standby.address}', timeout=300)
+    db.writes(standby, 180)
+    demand(standby.read(f'{FOLDER}/old/file') == 'kept\n', 'the file is lost')
+    db.copies()
+
+
+def restore(rig, db):
+    """Both copies have the damage."""
+    (primary, standby), kept = db.copies(), dict(db.acknowledged)
+    primary.shell(f'mkdir -p {FOLDER}/old; echo kept >{FOLDER}/old/file')
+    rig.synod('volume backup shop/db db.tar; synod stop shop/db', user='ann', timeout=300)
+    break_directory(rig, db, [primary, standby])
+    db.acknowledged = kept
+    rig.synod('volume restore shop/db db.tar --yes; synod start shop/db', user='ann', timeout=400)
+    db.writes(primary, 180)
+    demand(primary.read(f'{FOLDER}/old/file') == 'kept\n', 'the file is not restored')
+    db.copies()
+
+
 def replaced_copy(rig, db):
     """The primary is lost while a spare replaces the standby, which then has the only whole copy."""
     (primary, standby), kept = db.copies(), dict(db.acknowledged)
@@ -143,7 +203,8 @@ def replaced_copy(rig, db):
     eventually(lambda: primary.shell('test -z "$(ls /var/lib/synod/agent/replicas)"'), 180)
 
 
-CHECKS = (another_user, trim, host_name, damaged_primary, lost_connection, stale_copy, replaced_copy)
+CHECKS = (another_user, trim, host_name, damaged_primary, lost_connection, stale_copy, file_system_error,
+          check_before_mount, damaged_directory, restore, replaced_copy)
 
 
 def test(rig, check):

@@ -114,8 +114,23 @@ class Steps(unittest.TestCase):
         found = json.loads(self.script(['replicas/file_steps.sh'], 'inspect', imports='a').stdout)
         self.assertGreaterEqual(found['import_mib'], 10)
 
-    def restore(self):
-        self.directory(self.device / 'a', {'file': 'old'})
+    def test_a_file_system_is_read_only_if_its_check_leaves_errors(self):
+        (self.work / 'mountinfo').write_text('')
+        self.program('mount', 'echo "$4" >options')
+        for code, mode in (0, 'rw'), (1, 'rw'), (4, 'ro'), (12, 'ro'):
+            self.program('e2fsck', f'exit {code}')
+            self.files('mount')
+            self.assertEqual((self.work / 'options').read_text()[:2], mode, code)
+
+    def test_a_volume_that_a_repair_has_lost_is_reported_and_can_be_restored(self):
+        self.assertFalse(self.files('inspect', VOLUMES='a', CREATES='a')['lacks_volume'])
+        self.assertTrue(self.files('inspect', VOLUMES='a')['lacks_volume'])
+        self.assertEqual(self.restore(is_lost=True), 0)
+        self.assertEqual((self.device / 'a/file').read_text(), 'new')
+
+    def restore(self, is_lost=False):
+        if not is_lost:
+            self.directory(self.device / 'a', {'file': 'old'})
         self.directory('volumes/.upload', {'file': 'new'})
         (self.work / 'volumes/a').symlink_to(self.run_dir / 'live/a')
         self.program('synod', 'mv "$2" "$2.x" && mv "$3" "$2" && mv "$2.x" "$3" && touch exchanged')

@@ -48,7 +48,8 @@ std::string state_in_words(const json::Value& row) {
 
 bool has_taken_effect(const json::Value& request, const json::Value& row) {
   if (request["repair"].as_bool()) {
-    return row["differing_kib"].as_int() == 0;
+    return row["differing_kib"].as_int() == 0 && !row["repairing"].as_bool() &&
+           !row["file_errors"].as_bool();
   }
   if (request["promote"].is_string()) {
     return row["primary_id"] == request["promote"] && row["mounted"].as_bool();
@@ -87,6 +88,17 @@ void print_replicated(const json::Value& rows) {
                      text::utc_seconds({at}), row["differing_kib"].as_int());
     }
   }
+}
+
+Status repair_if_damaged(Session& session, const Target& target, const std::string& app) {
+  const json::Value rows = list_replicated(session, target, app).value_or({});
+  for (const json::Value& row : rows.items()) {
+    if (row["file_errors"].as_bool()) {
+      SYNOD_TRY(change_replication(
+          session, target, json::Value::object({{"target", row["id"]}, {"repair", true}}), {}));
+    }
+  }
+  return {};
 }
 
 Status change_replication(Session& session, const Target& target, const json::Value& request,
@@ -129,7 +141,8 @@ Status change_replication(Session& session, const Target& target, const json::Va
       stdio::println(" {}", http::printable(fmt::format(
                                 "{}: the primary copy is on {}, and the standby on {}", name,
                                 row["primary"].as_string(), row["standby"].as_string())));
-      if (row["redundant"].as_bool() && !row["message"].as_string().empty()) {
+      if ((row["redundant"].as_bool() || row["state"].as_string() == "Damaged") &&
+          !row["message"].as_string().empty()) {
         stdio::println(" {}", state_in_words(row));
       }
     }

@@ -9,6 +9,7 @@
 #include "cli/client/json_summary.h"
 #include "cli/data/tar_stream.h"
 #include "cli/data/volume_copy.h"
+#include "cli/data/volume_replicas.h"
 #include "cli/zk/saved_state.h"
 #include "orchestration/controllers/volumes/core/restore_choice.h"
 #include "orchestration/services/spec/failover/restore_step.h"
@@ -236,6 +237,11 @@ Status Restores::run(VolumeOperation& operation, const RestoreWork& work) {
                   .set("keep_s", options_.keep.millis() / 1000)
                   .set("state_in", json::Value::Array(places.begin(), places.end()))
                   .set("more", json::Value::Array(work.requests.begin() + 1, work.requests.end())));
+  for (const json::Value& one : work.requests) {
+    if (const std::string app(one["app"].as_string()); options_.yes && !app.empty()) {
+      SYNOD_TRY(repair_if_damaged(session_, operation.target(), app));
+    }
+  }
   std::set<std::string> uploads;
   Instant since = session_.lane().now();
   for (Status done = attempt(operation, request, work); !done;

@@ -45,13 +45,19 @@ Value integrity_json(const Integrity& one) {
                         {"compared_at_ms", one.compared_at_ms},
                         {"differing_kib", one.differing_kib},
                         {"kept", one.kept},
-                        {"unerased_from_mib", one.unerased_from_mib}});
+                        {"unerased_from_mib", one.unerased_from_mib},
+                        {"errors", one.has_errors},
+                        {"repair", one.repair}});
 }
 
 Integrity integrity_from(const Value& json) {
-  return {json["comparison"].as_int(), json["compared_at_ms"].as_int(),
-          json["differing_kib"].as_int(), text_of(json["kept"]),
-          json["unerased_from_mib"].is_null() ? -1 : json["unerased_from_mib"].as_int()};
+  return {json["comparison"].as_int(),
+          json["compared_at_ms"].as_int(),
+          json["differing_kib"].as_int(),
+          text_of(json["kept"]),
+          json["unerased_from_mib"].is_null() ? -1 : json["unerased_from_mib"].as_int(),
+          json["errors"].as_bool(),
+          json["repair"].as_int()};
 }
 
 }  // namespace
@@ -162,6 +168,9 @@ Value to_json(const Copy& copy) {
                         {"verify_due", files.is_verify_due},
                         {"comparison", files.comparison},
                         {"compared", files.is_compared},
+                        {"errors", files.has_errors},
+                        {"lacks_volume", files.lacks_volume},
+                        {"repair", files.repair},
                         {"size_mib", files.size_mib},
                         {"used_mib", files.used_mib},
                         {"import_mib", files.import_mib},
@@ -194,7 +203,10 @@ Files files_from(const Value& json) {
           names_in(json["removed"]),
           names_in(json["imported"]),
           json["comparison"].as_int(),
-          json["compared"].as_bool()};
+          json["compared"].as_bool(),
+          json["errors"].as_bool(),
+          json["lacks_volume"].as_bool(),
+          json["repair"].as_int()};
 }
 
 Copy copy_from(const Value& json) {

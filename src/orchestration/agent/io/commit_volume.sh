@@ -46,6 +46,8 @@ exec 8<"$parent"
 flock 8 2>/dev/null || true
 [ -d "$upload" ]
 refuse_if_converting "$volume"
+# A repair of its file system may have lost it. This fails unless that is mounted here.
+[ -e "$volume" ] || ! is_replicated "$volume" || mkdir -m 755 -- "$(readlink -- "$volume")" 2>/dev/null || true
 if [ ! -e "$volume" ] && [ -L "$volume" ]; then
   echo "the name $name is taken by a replicated volume, which is not mounted here" >&2
   exit 1

@@ -45,11 +45,14 @@ step_format() {
 }
 
 # By _netdev, a shutdown flushes it while the network is still up.
+# e2fsck -p reads all of it only after an error, and corrects only what loses no data.
 step_mount() {
   if [ ! -d "$top" ] || ! is_mounted; then
-    mount -t ext4 -o noatime,nodev,noinit_itable,errors=remount-ro,_netdev,X-mount.mkdir=0711 "$device" "$top"
+    mode=rw
+    e2fsck -p "$device" || [ $(($? & 4)) = 0 ] || mode=ro
+    mount -t ext4 -o "$mode,noatime,nodev,noinit_itable,errors=remount-ro,_netdev,X-mount.mkdir=0711" "$device" "$top"
   fi
-  if [ ! -e "$top/verified" ]; then
+  if [ ! -e "$top/verified" ] && [ -w "$top" ]; then
     mkdir -p -- "$top/volumes" "$top/removed"
     echo "$SIZE" >"$top/size"
     sync -f -- "$top"
@@ -64,6 +67,18 @@ step_unmount() {
     umount -- "$top"
   fi
   [ ! -e "$top" ] || rmdir -- "$top"
+}
+
+# The next mount shows whether it has worked. It may also have removed Synod's own files.
+step_fsck() {
+  step_unmount
+  e2fsck -fy "$device" || [ $? -lt 8 ]
+  step_mount
+  if [ -w "$top" ]; then
+    mkdir -p -- "$top/volumes" "$top/removed"
+    [ -s "$top/size" ] || echo "$SIZE" >"$top/size"
+  fi
+  echo "${REPAIR:?}" >"$run/repair"
 }
 
 step_make_volumes() {
@@ -188,8 +203,14 @@ print_usage() {
   [ "$step" = mount ] || [ -z "$(find "$top/verified" -mtime +30)" ] || printf ',"verify_due":true'
 }
 
+print_errors() {
+  { read -r count <"/sys/fs/ext4/drbd$minor/errors_count"; } 2>/dev/null || count=0
+  { [ "$count" = 0 ] && [ -w "$top" ]; } || printf ',"errors":true'
+  [ ! -s "$run/repair" ] || { read -r repair <"$run/repair" && printf ',"repair":%s' "$repair"; }
+}
+
 print_files() {
-  present='' removed='' imported=''
+  present='' removed='' imported='' lacks=false
   for name in $VOLUMES; do
     if [ -d "$top/volumes/$name" ]; then
       ! is_own_link "$name" || present="$present,\"$name\""
@@ -197,13 +218,16 @@ print_files() {
       imported="$imported,\"$name\""
     elif [ -e "$top/removed/$name" ]; then
       removed="$removed,\"$name\""
+    elif ! lists "$IMPORTS $CREATES" "$name"; then
+      lacks=true
     fi
   done
   printf '{"mounted":true,"volumes":[%s],"removed":[%s]' "${present#,}" "${removed#,}"
-  printf ',"imported":[%s]' "${imported#,}"
+  printf ',"imported":[%s],"lacks_volume":%s' "${imported#,}" "$lacks"
   [ ! -e "$run/exported" ] || printf ',"exported":true'
   print_comparison
   print_usage || true
+  print_errors
   printf '}'
 }
 

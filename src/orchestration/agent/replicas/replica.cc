@@ -130,6 +130,7 @@ void Replica::finish(Step step, std::int64_t epoch, const Result<Bytes>& output)
       inspect_at_.reset();
     }
     // It may have been done in part.
+    copy_.files.is_mounted &= step != Step::fsck;
     copy_.setup.is_attached &= step != Step::attach && step != Step::create;
     copy_.setup.is_open |= step == Step::open;
     copy_.setup.is_paused |= step == Step::pause;
@@ -167,6 +168,7 @@ Replica::Variables Replica::variables() const {
           {"IMPORTS", is_primary ? words(record_.names(Content::to_import)) : ""},
           {"COMPARISON", std::to_string(record_.integrity.comparison)},
           {"UNERASED", std::to_string(record_.integrity.unerased_from_mib)},
+          {"REPAIR", std::to_string(record_.integrity.repair)},
           {"RECORD", json::to_string(to_json(record_))}};
 }
 

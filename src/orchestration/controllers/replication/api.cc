@@ -171,11 +171,30 @@ Next promote(Controller& controller, const Tracked& one, const std::string& agen
   return with_consent(forced_onto(record, agent), loses_data);
 }
 
+Next repair_files(const Tracked& one) {
+  Resource record = one.record;
+  const auto& primary = one.seen.primary;
+  const bool cannot_mount = primary && primary->device.is_primary && !primary->files.is_mounted &&
+                            !primary->error.empty();
+  if (record.integrity.repair != 0 || !(record.integrity.has_errors || cannot_mount)) {
+    return std::optional<Resource>();
+  }
+  if (one.is_in_doubt || !primary) {
+    return Error{ErrorCode::busy, "its nodes have not reported yet"};
+  }
+  if (record.integrity.comparison != 0 && record.sync == replication::Sync::current &&
+      !cannot_mount) {
+    return Error{ErrorCode::busy, "its copies are being compared, because one may be intact"};
+  }
+  record.integrity.repair = record.epoch + 1;
+  return std::optional(record);
+}
+
 // The core then makes that copy the primary, and overwrites the blocks that differ on the other.
-Next keep_copy(const Tracked& one, const std::string& agent, bool loses_data) {
+Next repair(const Tracked& one, const std::string& agent, bool loses_data) {
   Resource record = one.record;
   if (record.integrity.differing_kib == 0) {
-    return std::optional<Resource>();
+    return repair_files(one);
   }
   if (!record.has_member(agent) || one.is_in_doubt) {
     return rejected(one.is_in_doubt ? "the cluster was restored; see `synod status`"
@@ -218,7 +237,7 @@ Next next_change(Controller& controller, const access::Pass& pass, const json::V
       continue;
     }
     Next next = one->storing ? Error{ErrorCode::busy, "its replicated volumes are being changed"}
-                : repairs    ? keep_copy(*one, std::string(asked["keep"].as_string()), loses_data)
+                : repairs    ? repair(*one, std::string(asked["keep"].as_string()), loses_data)
                 : agent.empty()
                     ? end_replication(controller, *one, loses_data, target == one->record.id)
                     : promote(controller, *one, agent, loses_data);

@@ -73,6 +73,12 @@ Summary redundancy_of(const Controller& controller, const Tracked& one) {
   if (record.integrity.differing_kib > 0) {
     return differences_of(record);
   }
+  if (record.integrity.has_errors) {
+    return {"Damaged", "its file system has errors, and may reject writes", true};
+  }
+  if (primary && primary->files.lacks_volume) {
+    return {"Damaged", "a volume is missing from its file system", true};
+  }
   if (record.sync == Sync::syncing && is_useful) {
     return {"Syncing",
             fmt::format("the copy on {} is {}% in sync", record.standby.name, synced_percent(one)),
@@ -144,7 +150,12 @@ Summary summary_of(const Controller& controller, const Tracked& one) {
       (one.available_at < one.changed_at && record.names(replication::Content::ready).empty())) {
     return {"Creating"};
   }
-  if (controller.now() - one.available_at > Duration::seconds(20)) {
+  const bool is_down = controller.now() - one.available_at > Duration::seconds(20);
+  if (record.integrity.repair != 0 &&
+      (!is_down || (one.seen.primary && one.seen.primary->error.empty()))) {
+    return {"Repairing", "e2fsck corrects its file system on " + record.primary.name, true};
+  }
+  if (is_down) {
     return {"Unavailable", why_unavailable(controller, one), true};
   }
   if (record.stage == Stage::releasing || record.survivor != replication::Survivor::none) {
@@ -217,8 +228,10 @@ std::vector<conditions::Object> objects_of(const Controller& controller) {
                            id, record.name_space));
       if (!one.rival.empty()) {
         object.conditions.back().advice = "Choose one; no task starts on either until then.";
-      } else if (summary.state == "Damaged") {
+      } else if (summary.state == "Damaged" && record.integrity.differing_kib > 0) {
         object.conditions.back().advice = repair_advice(record) + ".";
+      } else if (summary.state == "Damaged" && !record.integrity.has_errors) {
+        object.conditions.back().advice = "Restore a backup: `synod backups restore APP --all`.";
       }
     }
     all.push_back(std::move(object));
@@ -285,6 +298,8 @@ json::Value row_of(const Controller& controller, const Tracked& one) {
        {"comparing", record.integrity.comparison != 0},
        {"compared_at_ms", record.integrity.compared_at_ms},
        {"differing_kib", record.integrity.differing_kib},
+       {"file_errors", record.integrity.has_errors},
+       {"repairing", record.integrity.repair != 0},
        {"redundant", summary.is_redundant},
        {"state", summary.state},
        {"message", summary.message}});

@@ -35,6 +35,7 @@ class DrbdModel {
   std::set<int> acknowledged;
   std::string violation;
   bool may_overwrite = false;  // the marked block
+  bool has_errors = false;     // the file system
 
   ModelMachine& at(const std::string& id) { return machines.at(std::stoul(id)); }
 
@@ -75,6 +76,7 @@ class DrbdModel {
 
   // The kernel notices something, or makes progress. Each side does so at its own time.
   void run_kernel(ModelMachine& one) {
+    one.copy.files.has_errors = has_errors && one.copy.files.is_mounted;
     Device& device = one.copy.device;
     if (const ModelMachine* peer = live_peer(one)) {
       device.peer_disk = peer->copy.device.disk;
@@ -143,6 +145,13 @@ class DrbdModel {
       case Step::format: one.writes.clear(); [[fallthrough]];
       case Step::mount:
         one.copy.files = {.is_mounted = device.is_primary, .volumes = record.names()};
+        break;
+      case Step::fsck:
+        violation = setup.is_open ? "a file system is repaired below its tasks" : violation;
+        has_errors = false;
+        one.copy.files = {.is_mounted = device.is_primary,
+                          .volumes = record.names(),
+                          .repair = record.integrity.repair};
         break;
       case Step::verify:
         one.copy.files.comparison = live_peer(one) == nullptr ? 0 : record.integrity.comparison;

@@ -115,13 +115,15 @@ void follow_comparison(Resource& record, const Copy& primary, WallTime wall) {
   const std::int64_t marked_kib = primary.device.out_of_sync_kib;
   const bool is_unerased = known.unerased_from_mib >= 0;
   if (known.comparison == 0) {
-    if (primary.files.size_mib < record.size_mib) {
+    if (primary.files.size_mib < record.size_mib && !primary.files.has_errors) {
       return;  // DRBD does not grow while it compares
     }
     // A repair is checked by another comparison.
     const bool is_repaired =
         known.differing_kib > 0 && !record.keeps_both_versions() && marked_kib == 0;
-    if (is_repaired || (known.differing_kib == 0 && (is_unerased || primary.files.is_verify_due))) {
+    // A file system with errors cannot note that it was compared.
+    const bool is_due = is_unerased || (primary.files.is_verify_due && !known.has_errors);
+    if (is_repaired || (known.differing_kib == 0 && is_due)) {
       known.comparison = record.epoch + 1;
       known.differing_kib = 0;
       known.kept.clear();
@@ -178,7 +180,19 @@ void decide_copies(Resource& record, const Observation& seen, Bug bug) {
   }
 }
 
+// The other copy may have the block right, and a repair would overwrite that.
+void follow_errors(Resource& record, const Files& files) {
+  Integrity& known = record.integrity;
+  if (files.has_errors && !known.has_errors && known.comparison == 0 && known.differing_kib == 0) {
+    known.comparison = record.epoch + 1;
+    known.unerased_from_mib = -1;
+  }
+  known.has_errors = files.has_errors;
+  known.repair = files.repair == known.repair ? 0 : known.repair;
+}
+
 void follow_files(Resource& record, const Files& files, const Observation& seen) {
+  follow_errors(record, files);
   std::erase_if(record.volumes, [&](const auto& one) {
     const bool stays_local = one.second == Content::to_import && record.stage == Stage::serving &&
                              !files.volumes.contains(one.first);
@@ -200,7 +214,7 @@ void follow_files(Resource& record, const Files& files, const Observation& seen)
   const std::int64_t size =
       std::min({std::max(wanted, seen.size_mib_wanted), seen.size_mib_allowed, size_mib_max});
   if (size >= record.size_mib + size_mib_min && record.sync == Sync::current &&
-      files.size_mib >= record.size_mib && record.integrity.comparison == 0) {
+      files.size_mib >= record.size_mib && record.integrity.comparison == 0 && !files.has_errors) {
     note_new_space(record, seen, std::exchange(record.size_mib, size));
   }
   if (record.volumes.empty() || (record.stage == Stage::exporting && files.is_exported)) {
@@ -276,7 +290,8 @@ Decision decide(const Resource& record, const Observation& seen, Bug bug) {
       next.stage = seen.has_users ? next.stage : due;
     }
   }
-  decision.stops_users = due != Stage::serving || record.stage != Stage::serving;
+  decision.stops_users =
+      due != Stage::serving || record.stage != Stage::serving || record.integrity.repair != 0;
   return decision;
 }
 
@@ -314,6 +329,7 @@ Resource forced_onto(Resource record, const std::string& node) {
     // These stay local volumes of the former primary.
     std::erase_if(record.volumes, [](const auto& one) { return one.second == Content::to_import; });
     record.stage = Stage::serving;
+    record.integrity.repair = 0;
   }
   record.sync = Sync::stale;
   record.survivor = Survivor::none;

@@ -132,6 +132,16 @@ TEST_F(ReplicationComparison, ThatAnOlderAgentBeganCountsToo) {
   EXPECT_TRUE(record_.keeps_both_versions());
 }
 
+TEST_F(ReplicationComparison, FollowsAnErrorOfTheFileSystemOnce) {
+  primary().files.has_errors = true;
+  decide_next();
+  EXPECT_NE(record_.integrity.comparison, 0);
+  find(0, true);
+  primary().files.is_verify_due = true;
+  decide_next();
+  EXPECT_EQ(record_.integrity, (Integrity{.compared_at_ms = 1234, .has_errors = true}));
+}
+
 TEST_F(ReplicationComparison, TakesNewSpaceInLvmFromThePrimary) {
   primary().setup.is_in_group = true;
   seen_.size_mib_wanted = seen_.size_mib_allowed = 256;

@@ -56,6 +56,10 @@ Steps release_steps(const Resource& record, const std::string& self, const Copy&
       {{thaws, Step::resume}, {!copy.files.is_mounted && !copy.device.is_frozen, Step::demote}});
 }
 
+bool must_repair(const Resource& record, const Copy& copy) {
+  return record.integrity.repair != 0 && copy.files.repair != record.integrity.repair;
+}
+
 Steps primary_steps(const Resource& record, const Copy& copy) {
   const Device& device = copy.device;
   const bool is_alone = record.sync == Sync::stale;
@@ -72,7 +76,9 @@ Steps primary_steps(const Resource& record, const Copy& copy) {
        Step::skip_first_sync},
       {may_lead && is_alone && device.disk >= Disk::outdated, Step::force_promote},
       {may_lead && is_connected && device.disk == Disk::up_to_date, Step::promote},
-      {works && copy.files.is_mounted && !copy.setup.is_open, Step::open},
+      {works && copy.files.is_mounted && !copy.setup.is_open && !must_repair(record, copy),
+       Step::open},
+      {works && copy.setup.is_open && must_repair(record, copy), Step::evict},
   });
 }
 
@@ -101,6 +107,7 @@ const char* to_string(Step step) {
                                    "inspect",
                                    "format",
                                    "mount",
+                                   "fsck",
                                    "make_volumes",
                                    "import_volumes",
                                    "export_volumes",
@@ -161,6 +168,9 @@ Steps file_steps(const Resource& record, const std::string& self, const Copy& co
   }
   if (must_release(record, self, copy)) {
     return steps_if({{files.is_mounted && !copy.setup.is_open, Step::unmount}});
+  }
+  if (must_repair(record, copy)) {
+    return steps_if({{!copy.setup.is_open, Step::fsck}});
   }
   if (!files.is_mounted) {
     return {record.stage == Stage::creating ? Step::format : Step::mount};

@@ -36,6 +36,7 @@ enum class Step : std::uint8_t {
   inspect,
   format,
   mount,
+  fsck,
   make_volumes,
   import_volumes,
   export_volumes,

@@ -47,6 +47,8 @@ struct Integrity {
   std::string kept = {};  // the node whose version of these blocks a user has chosen
   // From here on, the copies have never been equal, because LVM does not erase. -1: nowhere.
   std::int64_t unerased_from_mib = -1;
+  bool has_errors = false;  // of the file system
+  std::int64_t repair = 0;  // the epoch in which a user has asked to correct them
 
   friend bool operator==(const Integrity&, const Integrity&) = default;
 };
@@ -137,6 +139,9 @@ struct Files {
   std::set<std::string> imported = {};  // copied and verified; the originals are still in place
   std::int64_t comparison = 0;          // begun on the present connection
   bool is_compared = false;             // it has run to its end
+  bool has_errors = false;
+  bool lacks_volume = false;  // that the record calls ready
+  std::int64_t repair = 0;    // the last one that it has done
 };
 
 struct Copy {

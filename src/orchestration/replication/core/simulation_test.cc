@@ -71,12 +71,13 @@ class Simulation {
     for (int turn = 0; turn < 12'000 && drbd_.violation.empty(); ++turn) {
       take_turn();
       if (turn % 100 == 99) {
-        keep_copy(record_.primary.id);
+        repair_volume(record_.primary.id);
       }
       const Observation seen = observe();
       if (turn > 200 && now_ - changed_at_ > 100 && !is_in_doubt_ &&
           record_.sync == Sync::current && is_available(record_, seen, "data") &&
-          is_standby_useful(record_, seen) && record_.integrity.differing_kib == 0) {
+          is_standby_useful(record_, seen) && record_.integrity.differing_kib == 0 &&
+          !drbd_.has_errors) {
         return true;
       }
     }
@@ -84,13 +85,20 @@ class Simulation {
   }
 
   // As `volume repair` does.
-  void keep_copy(const std::string& node) {
-    if (!storing_ && !is_in_doubt_ && record_.keeps_both_versions() &&
+  void repair_volume(const std::string& node) {
+    if (storing_ || is_in_doubt_) {
+      return;
+    }
+    Resource next = record_;
+    if (record_.keeps_both_versions() &&
         (node == record_.primary.id ||
          (node == record_.standby.id && record_.sync == Sync::current))) {
-      Resource next = record_;
       next.integrity.kept = node;
       drbd_.may_overwrite = true;
+      store(next);
+    } else if (next.integrity.has_errors && next.integrity.differing_kib == 0 &&
+               next.integrity.repair == 0) {
+      next.integrity.repair = next.epoch + 1;
       store(next);
     }
   }
@@ -112,7 +120,7 @@ class Simulation {
 
   void fault() {
     ModelMachine& one = drbd_.machines.at(chance_.below(3));
-    switch (chance_.below(22)) {
+    switch (chance_.below(23)) {
       case 0: power_off(one); break;
       case 1: one.has_bad_disk = true; break;
       case 2:
@@ -137,7 +145,8 @@ class Simulation {
       case 14: change_leader(); break;
       case 15: one.block = static_cast<int>(now_); break;
       case 16: drbd_.at(record_.primary.id).copy.files.is_verify_due = true; break;
-      case 17: keep_copy(one.id); break;
+      case 17: repair_volume(one.id); break;
+      case 18: drbd_.has_errors |= chance_.below(4) == 0; break;
       default: repair();
     }
   }
