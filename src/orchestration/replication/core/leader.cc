@@ -104,8 +104,9 @@ void note_differences(Resource& record, const Observation& seen, Bug bug) {
   const bool is_calm = record.survivor == Survivor::none && has_link(seen.primary, Link::connected);
   if (seen.primary && is_up_to_date(seen.primary) && (counts_alone || is_calm)) {
     known.differing_kib = seen.primary->device.out_of_sync_kib;
-  } else if (seen.standby && counts_alone) {
-    known.differing_kib = seen.standby->device.out_of_sync_kib;
+  }
+  if (seen.standby && counts_alone) {  // either report may be the later one
+    known.differing_kib = std::max(known.differing_kib, seen.standby->device.out_of_sync_kib);
   }
 }
 
@@ -176,6 +177,12 @@ void decide_copies(Resource& record, const Observation& seen, Bug bug) {
     const bool are_equal = has_link(seen.primary, Link::connected) && is_up_to_date(seen.standby) &&
                            seen.primary->device.peer_disk == Disk::up_to_date &&
                            (is_up_to_date(seen.primary) || is_diskless(seen));
+    // An interrupted comparison begins again now, and the user has not chosen for what it finds.
+    if (are_equal && record.sync == Sync::syncing && record.integrity.comparison != 0 &&
+        !record.keeps_both_versions() && seen.primary->device.out_of_sync_kib == 0) {
+      record.integrity.differing_kib = 0;
+      record.integrity.kept.clear();
+    }
     record.sync = are_equal ? Sync::current : Sync::syncing;
   }
 }
@@ -183,8 +190,8 @@ void decide_copies(Resource& record, const Observation& seen, Bug bug) {
 // The other copy may have the block right, and a repair would overwrite that.
 void follow_errors(Resource& record, const Files& files) {
   Integrity& known = record.integrity;
-  if (files.has_errors && !known.has_errors && known.comparison == 0 && known.differing_kib == 0) {
-    known.comparison = record.epoch + 1;
+  if (files.has_errors && !known.has_errors && known.differing_kib == 0) {
+    known.comparison = record.epoch + 1;  // one that runs may have passed that block
     known.unerased_from_mib = -1;
   }
   known.has_errors = files.has_errors;
