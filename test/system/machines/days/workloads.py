@@ -44,7 +44,7 @@ class Store:
         if kind not in PROBES:
             return rig.laptop.shell(f'tar -xOf {file} volume-1.tar | tar -xO')
         rig.apply({'id': probe, 'cmd': 'exec sleep 1000', 'container': PROBES[kind], 'taskKillGracePeriodSeconds': 0})
-        rig.synod(f'volume restore {probe} {file} --yes')
+        rig.synod(f'volume restore {probe} {file} --keep-replaced 1s --yes')
         found = eventually(lambda: rig.synod(f"exec {probe} -- sh -c 'cat /data/file 2>/dev/null || cat data/log'"))
         self.inspect(day, probe, '/data')
         rig.synod(f'delete --wipe {probe}')
