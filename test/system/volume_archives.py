@@ -203,6 +203,40 @@ def nothing_outside_is_changed(synod, scratch):
         assert before[pathlib.Path('file')][3][:2] not in [facts[3][:2] for facts in tree.values() if facts[3]], entries
 
 
+def a_path_may_have_any_length(synod, scratch):
+    """Each level has a link to the top, one to the level above, and a mode and a time of its own."""
+    def listing(top):
+        fields = '%P %y %m %U %n %T@\\n'
+        return sorted(subprocess.check_output(['find', top, '-mindepth', '1', '-printf', fields]).splitlines())
+
+    volume, restored = scratch / 'volume', scratch / 'restored'
+    volume.mkdir()
+    restored.mkdir()
+    (volume / 'z').write_text('rows')
+    levels = [os.open(volume, os.O_RDONLY)]
+    for name in ['d' * 250] * 15 + ['e' * 245] + ['f'] * 45 + ['g' * 250] * 20:
+        os.close(os.open('own', os.O_CREAT, dir_fd=levels[-1]))
+        os.mkdir(name, dir_fd=levels[-1])
+        levels.append(os.open(name, os.O_RDONLY, dir_fd=levels[-1]))
+        os.link('z', 'top', src_dir_fd=levels[0], dst_dir_fd=levels[-1])
+        os.link('own', 'above', src_dir_fd=levels[-2], dst_dir_fd=levels[-1])
+    for number, level in enumerate(levels):
+        os.chown(level, 70000 + number, 999)
+        os.chmod(level, (0o1777, 0o500)[number % 2])
+        os.utime(level, (number, number))
+        os.close(level)
+    archive = subprocess.check_output([synod, 'export-volume', 'changes', volume])
+    done = subprocess.run([synod, 'export-volume', 'extract', restored], input=archive, capture_output=True)
+    assert done.returncode == 0, done.stderr[-100:]
+    wrong = [(one[-60:], other[-60:]) for one, other in zip(listing(volume), listing(restored), strict=True)
+             if one != other]
+    assert not wrong, wrong[:3]
+    outside = [('a', {'type': tarfile.SYMTYPE, 'linkname': str(volume)})]
+    for way in 'a/', '../volume/':
+        entries = *outside, ('b', {'type': tarfile.LNKTYPE, 'linkname': way + './' * 3000 + 'z'})
+        assert extraction(synod, 'extract', archive_of(*entries), scratch)[0] == 1, way
+
+
 def a_team_gains_no_privilege(synod, scratch):
     attributes = {'SCHILY.xattr.trusted.a': '1', 'SCHILY.xattr.user.a': '1'}
     archive = archive_of(('shell', {'mode': 0o6755, 'pax_headers': attributes}),
@@ -244,7 +278,7 @@ def main():
                 for path in reversed(mounts):
                     run('umount', str(path))
     for check in (a_copy_names_the_file_that_changes, nothing_outside_is_changed, a_team_gains_no_privilege,
-                  a_trial_fails_where_a_restore_does):
+                  a_trial_fails_where_a_restore_does, a_path_may_have_any_length):
         with tempfile.TemporaryDirectory() as scratch:
             check(options.synod, pathlib.Path(scratch))
     return 0

@@ -2,21 +2,61 @@
 
 #include <archive.h>
 #include <archive_entry.h>
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
+#include <cerrno>
+#include <climits>
+#include <cstring>
 #include <map>
 #include <memory>
+#include <ranges>
 #include <string>
+#include <vector>
 
 #include "platform/base/bytes.h"
+#include "platform/base/text/strings.h"
+#include "platform/machine/posix/descriptor.h"
 
 namespace synod::cli {
 namespace {
 
+using OwnedEntry = std::unique_ptr<archive_entry, decltype(&archive_entry_free)>;
+
 constexpr std::size_t extracted_block_size = 262'144;
+
+// Beyond PATH_MAX, libarchive makes no hard links, and sets owners and modes by a wrong path.
+bool has_long_path(archive_entry* entry) {
+  return std::ranges::any_of(
+      std::array{archive_entry_pathname(entry), archive_entry_hardlink(entry)},
+      [](const char* path) { return path != nullptr && std::strlen(path) >= PATH_MAX; });
+}
+
+struct NameInDirectory {
+  machine::Descriptor directory;
+  std::string name;
+};
+
+// Below the current directory, without following a link.
+Result<NameInDirectory> open_parent_of(std::string_view path) {
+  NameInDirectory found{machine::Descriptor(::open(".", O_PATH | O_CLOEXEC)), "."};
+  for (const std::string_view part : text::fields(path, "/")) {
+    if (part == "..") {
+      return Error{ErrorCode::invalid_argument, fmt::format("{} contains ..", path)};
+    }
+    const int below = ::openat(found.directory.get(), found.name.c_str(),
+                               O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (below < 0) {
+      return machine::last_error(std::string(path));
+    }
+    found = {machine::Descriptor(below), std::string(part)};
+  }
+  return found;
+}
 
 // GNU tar escapes % and = in these names, and libarchive does not decode them.
 std::string decoded_attribute_name(std::string_view name) {
@@ -46,7 +86,7 @@ class Extractor {
     SYNOD_TRY(checked(archive_read_set_options(in, "read_concatenated_archives"), in));
     SYNOD_TRY(checked(archive_read_open_fd(in, descriptor, extracted_block_size), in));
     open_writer();
-    std::unique_ptr<archive_entry, decltype(&archive_entry_free)> top(nullptr, archive_entry_free);
+    OwnedEntry top(nullptr, archive_entry_free);
     for (archive_entry* entry = nullptr;;) {
       const int code = archive_read_next_header(in, &entry);
       if (code == ARCHIVE_EOF) {
@@ -60,21 +100,58 @@ class Extractor {
           !name_.contains("..")) {
         top.reset(archive_entry_clone(entry));
       } else if (how_ == Extraction::trusted || (type != AE_IFBLK && type != AE_IFCHR)) {
-        SYNOD_TRY(write(entry));
+        SYNOD_TRY(has_long_path(entry) ? write_at_long_path(entry) : write(entry));
       }
     }
     SYNOD_TRY(checked(archive_write_close(writer_.get()), writer_.get()));
-    if (top == nullptr) {
-      return {};
+    for (const OwnedEntry& directory : deep_directories_ | std::views::reverse) {
+      SYNOD_TRY(write_from_parent(directory.get()));
     }
     // Last, or its owner could enter it and plant links while root still writes there.
-    open_writer();
     name_ = ".";
-    SYNOD_TRY(write(top.get()));
-    return checked(archive_write_close(writer_.get()), writer_.get());
+    return top == nullptr ? Status() : write_alone(top.get());
   }
 
  private:
+  Status write_alone(archive_entry* entry) {
+    auto of_tree = std::move(writer_);
+    open_writer();
+    SYNOD_TRY(write(entry));
+    SYNOD_TRY(checked(archive_write_close(writer_.get()), writer_.get()));
+    writer_ = std::move(of_tree);
+    return {};
+  }
+
+  Status write_from_parent(archive_entry* entry) {
+    name_ = archive_entry_pathname(entry);
+    const machine::Descriptor top(::open(".", O_PATH | O_CLOEXEC));
+    SYNOD_TRY_ASSIGN(const NameInDirectory place, open_parent_of(name_));
+    archive_entry_copy_pathname(entry, place.name.c_str());
+    if (::fchdir(place.directory.get()) != 0) {
+      return machine::last_error(name_);
+    }
+    const Status written = write_alone(entry);
+    return ::fchdir(top.get()) == 0 ? written : machine::last_error(name_);
+  }
+
+  Status write_at_long_path(archive_entry* entry) {
+    const char* other = archive_entry_hardlink(entry);
+    if (other == nullptr && archive_entry_filetype(entry) != AE_IFDIR) {
+      return write_from_parent(entry);
+    }
+    SYNOD_TRY_ASSIGN(const NameInDirectory to, open_parent_of(name_));
+    if (other == nullptr) {
+      deep_directories_.emplace_back(archive_entry_clone(entry), archive_entry_free);
+      return ::mkdirat(to.directory.get(), to.name.c_str(), S_IRWXU) == 0 || errno == EEXIST
+                 ? Status()
+                 : machine::last_error(name_);
+    }
+    SYNOD_TRY_ASSIGN(const NameInDirectory from, open_parent_of(other));
+    const int linked =
+        ::linkat(from.directory.get(), from.name.c_str(), to.directory.get(), to.name.c_str(), 0);
+    return linked == 0 ? Status() : machine::last_error(name_);
+  }
+
   // A warning is an error too, unless it has the words `harmless`.
   Status checked(la_ssize_t code, archive* by, const char* harmless = nullptr) const {
     const char* said = code < 0 ? archive_error_string(by) : nullptr;
@@ -154,7 +231,8 @@ class Extractor {
   }
 
   const Extraction how_;
-  std::string name_ = "its start";  // of the current entry
+  std::vector<OwnedEntry> deep_directories_;  // which get their owners, modes and times at the end
+  std::string name_ = "its start";            // of the current entry
   std::unique_ptr<archive, decltype(&archive_read_free)> reader_{archive_read_new(),
                                                                  archive_read_free};
   std::unique_ptr<archive, decltype(&archive_write_free)> writer_{nullptr, archive_write_free};
