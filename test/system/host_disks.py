@@ -4,7 +4,7 @@ import json
 import re
 import sys
 
-from image_volumes import with_host_path
+from image_volumes import explains, with_host_path
 from machines import restic_server, sandbox
 from machines.checks import demand, eventually
 from volume_catalog import has, holds, write
@@ -67,20 +67,31 @@ def it_is_not_moved(rig):
 
 def a_disk_within_a_disk_is_not_torn(rig):
     """Both the host path and one of its entries are mount points, so that entry cannot be set aside."""
-    def stopped(script):
-        rig.synod('stop shop/files')
-        rig[2].shell(script)
-        rig.synod('start shop/files')
-    stopped('mount --bind /srv/photos /srv/disk/photos')
+    rig.synod('stop shop/files')
+    rig[2].shell('mount --bind /srv/photos /srv/disk/photos')
+    rig.synod('start shop/files')
     write(rig, 'shop/files', 'three', FILES)
     rig.synod('volume backup shop/files files.tar')
     write(rig, 'shop/files', 'four', FILES)
     said = rig.synod('volume restore shop/files files.tar --yes', code=1)
     has(said, '/srv/disk/photos is a mount point within another')
     holds(rig, 'shop/files', 'four', FILES)
-    stopped('umount /srv/disk/photos')
+    rig.synod('stop shop/files')
+    rig[2].shell('umount /srv/disk/photos')
+    has(rig.synod('volume backup shop/files bare.tar', code=1), '/srv/disk/photos is not mounted')
+    rig.laptop.attempt('timeout 3 synod start shop/files')
+    explains(rig, 'shop/files', '/srv/disk/photos is not mounted')
     rig.synod('volume restore shop/files files.tar --yes')
     holds(rig, 'shop/files', 'three', FILES)
+
+
+def a_file_of_the_task_is_no_copy(rig):
+    own = '/data/.synod@set-aside-1'
+    write(rig, 'shop/files', 'six', own)
+    rig.synod('volume backup shop/files own.tar')
+    write(rig, 'shop/files', 'seven', own)
+    rig.synod('volume restore shop/files own.tar --yes')
+    holds(rig, 'shop/files', 'six', own)
 
 
 def a_swap_that_fails_is_undone(rig):
@@ -112,7 +123,8 @@ def test(rig, check):
     rig.up(control=1, workers=1)
     set_up(rig)
     for part in (it_is_not_restored, the_bare_directory_is_not_backed_up, a_disk_within_a_disk_is_not_torn,
-                 a_swap_that_fails_is_undone, it_is_not_moved, a_new_app_is_not_kept_from_it):
+                 a_swap_that_fails_is_undone, a_file_of_the_task_is_no_copy, it_is_not_moved,
+                 a_new_app_is_not_kept_from_it):
         check(part.__name__.replace('_', ' '), part, rig)
 
 

@@ -237,6 +237,24 @@ def a_path_may_have_any_length(synod, scratch):
         assert extraction(synod, 'extract', archive_of(*entries), scratch)[0] == 1, way
 
 
+def only_what_a_restore_has_set_aside_is_left_out(synod, scratch):
+    def archived():
+        archive = subprocess.check_output([synod, 'export-volume', 'changes', scratch])
+        with tarfile.open(fileobj=io.BytesIO(archive)) as tar:
+            return {name.rpartition('-')[2] for name in tar.getnames()} - {'.'}
+
+    for name, mode in ('ours', 0o700), ('open', 0o755), ('user', 0o700):
+        (scratch / f'.synod@set-aside-{name}').mkdir(mode)
+    os.chown(scratch / '.synod@set-aside-user', 70001, 999)
+    (scratch / '.synod@set-aside-file').touch(0o700)
+    assert archived() == {'ours', 'open', 'user', 'file'}, archived()
+    run('mount', '--bind', str(scratch), str(scratch))
+    try:
+        assert archived() == {'open', 'user', 'file'}, archived()
+    finally:
+        run('umount', str(scratch))
+
+
 def a_team_gains_no_privilege(synod, scratch):
     attributes = {'SCHILY.xattr.trusted.a': '1', 'SCHILY.xattr.user.a': '1'}
     archive = archive_of(('shell', {'mode': 0o6755, 'pax_headers': attributes}),
@@ -278,7 +296,8 @@ def main():
                 for path in reversed(mounts):
                     run('umount', str(path))
     for check in (a_copy_names_the_file_that_changes, nothing_outside_is_changed, a_team_gains_no_privilege,
-                  a_trial_fails_where_a_restore_does, a_path_may_have_any_length):
+                  a_trial_fails_where_a_restore_does, a_path_may_have_any_length,
+                  only_what_a_restore_has_set_aside_is_left_out):
         with tempfile.TemporaryDirectory() as scratch:
             check(options.synod, pathlib.Path(scratch))
     return 0

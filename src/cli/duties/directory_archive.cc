@@ -37,6 +37,16 @@ bool is_kernel_file_system(int directory) {
   return ::fstatfs(directory, &facts) == 0 && std::ranges::contains(types, facts.f_type);
 }
 
+// What a restore has replaced in a directory that is a mount point, as host_directory.sh knows it.
+// A task may use such a name too. Before Linux 5.8, any directory counts as a mount point.
+bool is_set_aside(int top, const std::string& name, const struct stat& facts) {
+  struct statx of_top {};
+  return name.starts_with(".synod@set-aside-") && S_ISDIR(facts.st_mode) &&
+         facts.st_uid == ::geteuid() && (facts.st_mode & (S_IRWXG | S_IRWXO)) == 0 &&
+         ::statx(top, "", AT_EMPTY_PATH, 0, &of_top) == 0 &&
+         (of_top.stx_attributes_mask & ~of_top.stx_attributes & STATX_ATTR_MOUNT_ROOT) == 0;
+}
+
 // libarchive 3.6 gives a sparse file the name that it has shortened for the old header, so the file
 // would be restored under another one. Its holes are written as zeros instead.
 bool may_be_sparse(std::string_view name) {
@@ -220,12 +230,11 @@ class DirectoryArchive {
     const int at = parent.descriptor.get();
     parent.left.pop_back();
     name_ = parent.name + own;
-    // What a restore has replaced in a directory that is a mount point.
-    if (name_.starts_with("./.synod@set-aside-")) {
-      return {};
-    }
     if (::fstatat(at, own.c_str(), &facts_, AT_SYMLINK_NOFOLLOW) != 0) {
       return errno == ENOENT ? has_changed() : machine::last_error(name_);
+    }
+    if (open_.size() == 1 && is_set_aside(at, own, facts_)) {
+      return {};
     }
     const mode_t type = facts_.st_mode & S_IFMT;
     SYNOD_TRY_ASSIGN(const bool is_wanted, sink_.begin(name_, stamp()));

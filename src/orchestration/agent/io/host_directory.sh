@@ -16,11 +16,21 @@ enter() {
   fi
 }
 
-# $1 the path. Without its file system it is a bare directory (containerizer/volumes/mount_points.h).
+# $1 the path. See containerizer/volumes/mount_points.sh.
+mount_note() { echo "$work/meta/mount_points/$(printf %s "$1" | sha256sum | cut -d' ' -f1)"; }
+
+# $1 the path, $2 a note of its mount points. Without its file system each is a bare directory.
 refuse_if_not_mounted() {
-  note=$work/meta/mount_points/$(printf %s "$1" | sha256sum | cut -d' ' -f1)
-  [ ! -s "$note" ] || mountpoint -q -- "$(cat -- "$note")" ||
-    fail "$(cat -- "$note") is not mounted, and has the data of $1. If that is lost for good, delete $note on this node"
+  [ ! -s "$2" ] || while IFS= read -r point; do
+    mountpoint -q -- "$point" ||
+      fail "$point is not mounted, and has the data of $1. If that is lost for good, delete $2 on this node"
+  done <"$2"
+}
+
+# $1 and $2 directories. Moves all entries but the copies that a restore keeps inside a mount point.
+move_data() {
+  find "$1" -mindepth 1 -maxdepth 1 ! \( -name '.synod@set-aside-*' -type d -uid "$(id -u)" ! -perm /077 \) \
+    -exec mv -t "$2" -- {} +
 }
 
 # The current directory is a mount point, whose entries are to be renamed.
@@ -36,7 +46,7 @@ refuse_if_entry_is_mounted() {
 # $1 the path, $2 the part of it in which links are trusted, $3 set if missing parents are made.
 # Sets `name` and `path`.
 enter_parent() {
-  refuse_if_not_mounted "$1"
+  refuse_if_not_mounted "$1" "$(mount_note "$1")"
   path=$(realpath -m -- "$2")
   path=${path%/}${1#"${2%/}"}
   case $work/ in "$path"/*) fail "$1 contains the agent's work directory" ;; esac
@@ -52,6 +62,7 @@ enter_parent() {
 
 # The same arguments. Afterwards the current directory is what is to be archived.
 enter_source() {
+  refuse_if_not_mounted "$1" "$(mount_note "$1").below"
   enter_parent "$1" "$2" ''
   [ -e "./$name" ] || fail "$1 does not exist on this node"
   if [ -d "./$name" ]; then
@@ -85,9 +96,9 @@ commit_directory() {
     rm -rf --one-file-system new && rmdir -- "../$staged"
     exit 1
   fi
+  rm -f -- "$(mount_note "$1").below"
   if [ -n "$is_mount" ]; then
-    mkdir old && find .. -mindepth 1 -maxdepth 1 ! -name '.synod@*' -exec mv -t old -- {} + &&
-      find new -mindepth 1 -maxdepth 1 ! -name '.synod@*' -exec mv -t .. -- {} + &&
+    mkdir old && move_data .. old && move_data new .. &&
       chown --reference=new .. && chmod --reference=new .. && rm -rf --one-file-system new && sync -f .
     return
   fi

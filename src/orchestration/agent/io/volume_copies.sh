@@ -117,7 +117,7 @@ stage_directory() {
 
 # $1 a directory, $2 the one that gets its entries, its owner and its mode.
 move_entries() {
-  find "$1" -mindepth 1 -maxdepth 1 ! -name '.synod@*' -exec mv -t "$2" -- {} +
+  move_data "$1" "$2"
   chown --reference="$1" -- "$2"
   chmod --reference="$1" -- "$2"
   sync -f .
@@ -166,7 +166,10 @@ swap_directory() {
     mv -T -- "$copy" "./$name"
   fi
   sync -f .
-  [ -z "$4" ] || [ ! -e "$kept" ] || echo kept
+  [ -n "$4" ] && [ -e "$kept" ] || return 0
+  # File systems that were mounted within have moved with the former data.
+  rm -f -- "$(mount_note "$1").below"
+  echo kept
 }
 
 # As for stage_directory.
