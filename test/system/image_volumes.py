@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """No task starts without what it wrote to its image's VOLUME, or to a host path whose disk is mounted late."""
 import json
+import re
 import sys
 
 from compose_rig import busybox_files, image_of
@@ -12,6 +13,7 @@ from volume_catalog import WAIT, has, holds, write
 def push_images(rig):
     rig.registry.push('library/store', 'latest', image_of(busybox_files('/run'), Volumes={'/data': {}}))
     rig.registry.push('library/store', 'next', image_of(busybox_files('/run'), Volumes={'/data': {}, '/more': {}}))
+    rig.registry.push('library/store', 'deep', image_of(busybox_files('/run'), Volumes={'/lib/db/data/': {}}))
 
 
 def store(name, image='store', **more):
@@ -100,6 +102,44 @@ def its_backup_fits_other_instances(rig):
 def it_is_removed_with_its_app(rig):
     rig.synod('stop top; synod volume rm top --yes; synod start top')
     demand('f' not in rig.synod("exec top -- sh -c 'ls /data'").split(), '`volume rm` has left the data')
+
+
+def a_named_volume_takes_over_its_data(rig):
+    def named(volume):
+        app = store('/shop/kv')
+        app['container']['docker']['parameters'] = [{'key': 'volume', 'value': volume}]
+        return app
+    rig.apply(store('/shop/kv'), user='ann')
+    write(rig, 'shop/kv', 'one')
+    rig.apply(named('kv:/data'), user='ann')
+    holds(rig, 'shop/kv', 'one')
+    write(rig, 'shop/kv', 'two')
+    rig.synod('restart shop/kv')
+    holds(rig, 'shop/kv', 'two')
+    rig.synod(f'delete shop/kv; synod volume rm kv --agent {home_of(rig, "shop/kv")} --yes')
+    rig.apply(named('kv:/data'), user='ann')
+    demand('f' not in rig.synod("exec shop/kv -- sh -c 'ls /data'").split(), 'the former data has returned')
+    rig.synod('delete shop/kv')
+
+
+def no_empty_mount_hides_it(rig):
+    """At the path of the VOLUME, and above it."""
+    rig.synod('acl limit /shop host_paths+=/srv/over:own')
+    over = [{'hostPath': '/srv/over', 'containerPath': '/lib/db/data', 'mode': 'RW'}]
+    above = {'image': 'store:deep', 'parameters': [{'key': 'volume', 'value': 'above:/lib/db'}]}
+    for change in {'volumes': over}, {'docker': above}:
+        app = store('/shop/hidden', 'store:deep', cpus=0.05, mem=64)
+        rig.apply(app)
+        write(rig, 'shop/hidden', 'one', '/lib/db/data/f')
+        app['container'] |= change
+        rig.laptop.write('/srv/hidden.json', json.dumps(app))
+        rig.laptop.attempt('timeout 3 synod apply /srv/hidden.json')
+        explains(rig, 'shop/hidden', 'an empty mount would hide the data at /lib/db/data')
+        said = ' '.join(rig.laptop.attempt('synod explain shop/hidden').stdout.split())
+        advice = re.search(r'synod volume rm .+? --yes', said)[0]
+        rig.synod(f'stop shop/hidden; {advice}; synod start shop/hidden', user='ann')
+        write(rig, 'shop/hidden', 'two', '/lib/db/f')
+        rig.synod('delete shop/hidden')
 
 
 def a_service_waits_for_it(rig):
@@ -212,7 +252,8 @@ def test(rig, check):
     push_images(rig)
     rig.up(control=1, workers=1)
     for part in (it_outlives_every_change, it_moves_with_its_app, its_backup_fits_other_instances,
-                 it_is_removed_with_its_app, a_service_waits_for_it, a_pod_keeps_its_data,
+                 it_is_removed_with_its_app, a_named_volume_takes_over_its_data, no_empty_mount_hides_it,
+                 a_service_waits_for_it, a_pod_keeps_its_data,
                  caches_and_runs_leave_nothing, interchangeable_instances_write_only_caches, a_late_mount_is_awaited,
                  replicas_wait_for_their_host_paths, all_data_is_listed):
         check(part.__name__.replace('_', ' '), part, rig)

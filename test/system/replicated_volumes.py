@@ -5,9 +5,11 @@ import os
 import re
 import sys
 
+from compose_rig import busybox_files, image_of
 from machines import faults, prometheus, sandbox
 from machines.checks import demand, eventually
-from machines.ledger import LABELS, Ledger
+from machines.ledger import LABELS, Ledger, copies
+from volume_catalog import WAIT, has, holds, write
 
 FAILOVER_SECONDS = 15
 
@@ -208,8 +210,44 @@ def compose_project(rig, _):
     site.writes(standby)
 
 
+def image_volume(rig, _):
+    """It is named as not replicated, until a named volume takes over its data."""
+    def up(volumes, flags='--replicate'):
+        service = {'image': 'keeper', 'network_mode': 'host', 'command': ['sh', '-c', WAIT], 'stop_grace_period': '0s',
+                   'volumes': [f'{name}:/{name}' for name in volumes]}
+        file = {'services': {'web': service}, 'volumes': dict.fromkeys(volumes, {})}
+        rig.laptop.write('/srv/blog/compose.yaml', json.dumps(file))
+        return rig.laptop.shell(f'{compose} up -d {flags} 2>&1', 'ann', 400)
+
+    def survives_a_switchover():
+        standby = copies(rig, 'shop/blog')[1]
+        rig.synod(f'volume promote shop/blog {standby.address}', timeout=200)
+        demand(copies(rig, 'shop/blog')[0] is standby, 'it has not moved')
+        holds(rig, 'shop/blog/web', 'plugin', '/html/f')
+        rig.laptop.shell(f'{compose} down -v', 'ann', 300)
+        eventually(lambda: demand('blog' not in str(rig.ask('volume ls')['replicated']), 'its copies stay'), 120)
+
+    compose = 'cd /srv/blog; synod compose --group /shop/blog'
+    rig.registry.push('library/keeper', 'latest', image_of(busybox_files('/run'), Volumes={'/html': {}}))
+    has(up(['other']), 'web fails over without shop_blog_web.1.')
+    has(rig.laptop.attempt('synod doctor').stdout, 'a VOLUME of its image, is not replicated')
+    has(rig.laptop.attempt(f'synod plan --lose {copies(rig, "shop/blog")[0]}').stdout, 'without those volumes')
+    write(rig, 'shop/blog/web', 'plugin', '/html/f')
+    up(['other', 'html'])
+    survives_a_switchover()
+
+    # The first primary has to be where the data is, which is not the node that it would choose.
+    others = [one.address for one in rig.nodes[1:-1]]
+    rig.synod('; synod '.join(f'drain --keep {one}' for one in others))
+    up([], '')
+    write(rig, 'shop/blog/web', 'plugin', '/html/f')
+    rig.synod('; synod '.join(f'drain --off {one}' for one in others))
+    up(['html'])
+    survives_a_switchover()
+
+
 CHECKS = (power_cut, partition, second_team, agent_restart, drain, failed_disk, growth, backup, both_lose_power,
-          lost_standby, conversion, shutdown, removal, compose_project)
+          lost_standby, conversion, shutdown, removal, image_volume, compose_project)
 
 
 def test(rig, check):

@@ -8,6 +8,7 @@ target_sources(synod_containerizer PRIVATE debugging/command_cgroup.cc debugging
 include("${PROJECT_SOURCE_DIR}/cmake/shell_scripts.cmake")
 synod_shell_scripts(synod_containerizer host_firewall.sh fill_volume.sh mount_share.sh keep_layer.sh lend_tar.sh apparmor.sh outer_network.sh
   forward_probe.sh share_network.sh unmapped_owners.sh hand_over.sh)
-target_sources(synod_containerizer PRIVATE content/mounting.cc volumes/mount_points.cc)
-synod_shell_scripts(synod_containerizer content_sum.sh read_object.sh unpack_content.sh volumes/mount_points.sh)
+target_sources(synod_containerizer PRIVATE content/mounting.cc volumes/mount_points.cc volumes/replaced_volumes.cc)
+synod_shell_scripts(synod_containerizer content_sum.sh read_object.sh unpack_content.sh volumes/mount_points.sh
+  volumes/replaced_volumes.sh)
 synod_shell_scripts(synod_containerizer debugging/enter_task.sh)

@@ -15,6 +15,7 @@
 #include "orchestration/containerizer/shell_word.h"
 #include "orchestration/containerizer/task_files.h"
 #include "orchestration/containerizer/userns/setup.h"
+#include "orchestration/containerizer/volumes/replaced_volumes.h"
 #include "orchestration/mesos/v1.h"
 #include "platform/access/limits.h"
 #include "platform/base/text/base64.h"
@@ -382,6 +383,14 @@ Status add_setup(const Options& options, const Request& request, const ImageFile
   return add_container_files(options, request, directory, plan);
 }
 
+std::string prepared_mounts(const Options& options, const ImageFiles& image,
+                            const Container& container, const PreparationPlace& place) {
+  const json::Value whole = json::parse(image.config).value_or(json::Value());
+  const ReplacedVolumes replaced =
+      replaced_volumes(options, whole["config"]["Volumes"], place.volumes, container);
+  return replaced.before_filling + preparation(container, place) + replaced.after_mounting;
+}
+
 Surroundings place_of_container(const Options& options, const Request& request,
                                 const HostFiles& host, const std::string& directory,
                                 const Plan& plan) {
@@ -478,8 +487,9 @@ Status add_image(const Options& options, const Request& request, const ImageFile
   add_config(directory, bundle.config, plan);
   const PreparationPlace place{request.key.container_id, options.work_dir, plan.sandbox,
                                options.program, volumes};
-  if (const std::string text = required + shared_name_files(plan) + preparation(container, place) +
-                               for_userns + apparmor_lines(options, host, container);
+  if (const std::string text = required + shared_name_files(plan) +
+                               prepared_mounts(options, image, container, place) + for_userns +
+                               apparmor_lines(options, host, container);
       !text.empty()) {
     plan.files.push_back({directory + "/prepare", text});
   }

@@ -33,6 +33,18 @@ std::set<std::string> volumes_of(const Users& users) {
   return names;
 }
 
+// A new volume may replace an image's VOLUME, whose data is then copied on that node.
+std::string node_of_image_volumes(const core::Core& core, const Users& group) {
+  for (const core::Core::Entry* entry : group) {
+    for (const volumes::Volume* one : core.volumes().anonymous_of_app(entry->app.name)) {
+      if (one->is_live()) {
+        return one->node.id;
+      }
+    }
+  }
+  return "";
+}
+
 // A standby's names are not in the catalog.
 bool is_name_reserved(const Planner& planner, const Resource& own, const std::string& node,
                       const std::string& name) {
@@ -289,7 +301,7 @@ Result<std::string> Planner::add_volumes(const Users& group, Resource* record) c
   if (data_nodes.size() > 1) {
     return impossible("its volumes have data on several nodes; see `synod volume ls`");
   }
-  return data_nodes.empty() ? std::string() : *data_nodes.begin();
+  return data_nodes.empty() ? node_of_image_volumes(core, group) : *data_nodes.begin();
 }
 
 Status Planner::place(Resource* record, const std::string& data_node) const {
