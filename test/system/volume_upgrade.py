@@ -9,7 +9,7 @@ from compose_rig import busybox_files, image_of
 from machines import restic_server, sandbox
 from machines.checks import demand, eventually
 from machines.manual.cluster_upgrade import tasks, versions
-from volume_catalog import BOX, WAIT, app, docker, holds, nodes_of, write
+from volume_catalog import BOX, WAIT, app, docker, has, holds, nodes_of, write
 
 PERSISTENT = {'id': '/shop/db', 'instances': 2, 'cmd': WAIT, 'container': {
     'type': 'MESOS', 'volumes': [{'containerPath': 'data', 'mode': 'RW', 'persistent': {'size': 16}}]}}
@@ -78,7 +78,9 @@ def set_up(rig, data):
 
 def change_release(rig, words, wanted):
     before = tasks(rig)
-    rig.synod(f'cluster upgrade {words}', timeout=900)
+    if (halted := rig.laptop.attempt(f'synod cluster upgrade {words}', timeout=900)).returncode != 0:
+        has(halted.stdout + halted.stderr, 'preflight.txt')
+        rig.synod(f'cluster upgrade {words}', timeout=900)
     demand(set(versions(rig)) == {wanted}, versions(rig))
     eventually(lambda: demand(tasks(rig) == before, f'the tasks were {before}, and are {tasks(rig)}'), 20)
 
