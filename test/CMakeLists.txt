@@ -258,12 +258,6 @@ synod_system_test(system_adopted 400 ${system} ${adopted})
 synod_system_test(system_adopted_secure 400 HUNT ${system} ${adopted} --secure)
 synod_system_test(system_ensemble_recovery 300 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/ensemble_recovery.py" --synod $<TARGET_FILE:synod>)
-set(adopted_machines "${CMAKE_CURRENT_SOURCE_DIR}/system/three_machines_adopted.py"
-  --synod $<TARGET_FILE:synod> --roots "${PROJECT_BINARY_DIR}/roots")
-synod_system_test(system_three_machines_adopted 900 TIMED HUNT ${system} ${adopted_machines})
-synod_system_test(system_three_machines_adopted_secured 900 TIMED HUNT ${system} ${adopted_machines} --secured)
-set_tests_properties(system_three_machines_adopted system_three_machines_adopted_secured
-  PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_compose 400 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/compose.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_compose_machines 400 HUNT ${system}
@@ -458,14 +452,9 @@ set_tests_properties(system_hosts PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_joining 300 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/joining.py"
   --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_joining PROPERTIES SKIP_RETURN_CODE 77)
-synod_system_test(system_joining_secured 300 HUNT ${system}
-  "${CMAKE_CURRENT_SOURCE_DIR}/system/joining.py" --synod $<TARGET_FILE:synod> --secured)
-set_tests_properties(system_joining_secured PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_secure_join 600 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/secure_join.py" --synod $<TARGET_FILE:synod>)
-synod_system_test(system_adoption_placement 300 ${system}
-  "${CMAKE_CURRENT_SOURCE_DIR}/system/adoption_placement.py" --synod $<TARGET_FILE:synod>)
-set_tests_properties(system_secure_join system_adoption_placement PROPERTIES SKIP_RETURN_CODE 77)
+set_tests_properties(system_secure_join PROPERTIES SKIP_RETURN_CODE 77)
 foreach(name etcd_restore full_state deleted_apps master_retries)
   synod_system_test(system_${name} 240 ${system}
     "${CMAKE_CURRENT_SOURCE_DIR}/system/${name}.py" --synod $<TARGET_FILE:synod>)

@@ -53,7 +53,8 @@ class Scenario:
         return run(*self.switch.on(1), *command)
 
     def output(self, *command: str) -> str:
-        return subprocess.run(command, capture_output=True, text=True, timeout=60).stdout.strip()
+        return subprocess.run(command, capture_output=True, text=True, timeout=60,
+                              env=self.machines.environment[1]).stdout.strip()
 
     @contextlib.contextmanager
     def daemon(self, command: list[str], is_ready: list[str]) -> Iterator[None]:
@@ -207,8 +208,9 @@ class Scenario:
         self.first('sysctl', '-w', 'net.ipv4.ip_forward=0')  # then Docker makes FORWARD drop
         with self.docker():
             demand('-P FORWARD DROP' in self.first('iptables', '-S'), 'Docker drops nothing: nothing would be shown')
-            self.machines.join(1, '--first', self.switch.address(1))
-            self.machines.join(2, self.switch.address(1))
+            self.machines.found('--overlay', '10.128.0.0/9')
+            self.machines.allow('near far', 'ports=8088')
+            self.machines.add(2)
             self.deploy('near', 1)
             self.deploy('far', 2)
             self.check('beside Docker')
@@ -234,7 +236,6 @@ class Scenario:
 
 def main() -> int:
     os.environ['PATH'] += ':/usr/sbin:/sbin'
-    os.environ['MESOS_CONTAINER_OVERLAY'] = '10.128.0.0/9'
     try:
         enter()
     except Unavailable as error:
@@ -255,7 +256,6 @@ def main() -> int:
             f'/{top}',
         )
     machines = Machines(os.environ['SYNOD'])
-    os.chmod(machines.directory, 0o755)
     threading.Thread(target=http.server.ThreadingHTTPServer(('', 8000), Outside).serve_forever, daemon=True).start()
     try:
         Scenario(machines).play()

@@ -92,7 +92,7 @@ class Together(Year):
     @staticmethod
     def prepare_agent(node: Host, flags: str = '') -> None:
         node.shell('useradd --uid 2000 pay')  # Spark needs an account
-        node.shell(f'echo SYNOD_AGENT_FLAGS=\\"--container_overlay=10.128.0.0/9 --task_hardening=on {flags}\\" '
+        node.shell(f'echo SYNOD_AGENT_FLAGS=\\"--task_hardening=on {flags}\\" '
                    '>>/etc/synod/synod.conf; systemctl try-restart synod-agent')
 
     # ---- the steps
@@ -106,7 +106,6 @@ class Together(Year):
             self.prepare_agent(node)
             self.configure(node)
             self.story.whole(node)
-        self.at_desk('tls', 'auto', '--dir', '/root/tls')
         self.site.add_teams()
         self.site.shell('olga', 'synod acl limit /pay run_as=pay')
         self.begin(self.web, Cron(self.site), self.company, self.ledger, self.published)
@@ -186,8 +185,7 @@ class Together(Year):
         self.at_once({f'{type(one).__name__} works on two machines': one.check
                       for one in self.running if one not in (self.company, self.prometheus)})
         self.check('SynodServerDown fires', self.prometheus.fires, 'SynodServerDown')
-        synod(self.nodes[0], 'node', 'remove', str(lost), '--lose-data', '--auth', self.auth, within=120)
-        self.at_desk('tls', 'revoke', str(lost))
+        synod(self.nodes[0], 'node', 'remove', str(lost), '--lose-data', within=120)
         self.spare.install(self.new)
         self.prepare_agent(self.spare)
         self.join(self.spare)
@@ -211,10 +209,9 @@ class Together(Year):
         for node in self.nodes:
             node.lose_power()
         self.nodes[:] = [desk]
-        self.give_certificate(desk)
         self.prepare_agent(desk, '--resources=cpus:4')  # room for the work of three
         synod(desk, 'cluster', 'restore', '/root/cluster.backup', '--auth', self.auth, '--yes', within=60)
-        synod(desk, 'acl', 'confirm')
+        synod(desk, 'acl', 'confirm', '--master=/var/lib/synod/master/master.sock')
         synod(desk, 'node', 'set', '--all-returned', within=60)
         self.configure(desk)
         eventually(lambda: self.site.shell('pia', 'synod stop pay/ledger'))

@@ -18,7 +18,6 @@ add_subdirectory(cluster)
 add_subdirectory(nodes)
 add_subdirectory(upgrade)
 add_subdirectory(duties)
-add_subdirectory(secure)
 add_subdirectory(projects)
 add_subdirectory(compose)
 

@@ -26,11 +26,10 @@ std::vector<const CommandInfo*> listed_commands() {
 
 TEST(Catalog, each_name_leads_to_one_command_and_each_command_is_listed) {
   std::set<std::string> names = {
-      "bind",        "userns",         "filter-layer",   "complete",        "dataplane",
-      "executor",    "keep",           "node-role",      "sentinel",        "shim",
-      "supervise",   "exchange-paths", "export-volume",  "restart-in-turn", "node-backup",
-      "mount-share", "secure-node",    "restore-marker", "connect-port",    "debug-config",
-      "move-command"};
+      "bind",        "userns",         "filter-layer",  "complete",        "dataplane",
+      "executor",    "keep",           "node-role",     "sentinel",        "shim",
+      "supervise",   "exchange-paths", "export-volume", "restart-in-turn", "node-backup",
+      "mount-share", "restore-marker", "connect-port",  "debug-config",    "move-command"};
   for (const CommandInfo* command : listed_commands()) {
     for (const std::string& name : split_words(command->names)) {
       EXPECT_TRUE(names.insert(name).second) << name;

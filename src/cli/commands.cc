@@ -64,7 +64,6 @@ int mirror_main(const std::vector<std::string>& arguments);
 int mount_share_main(const std::vector<std::string>& arguments);
 int names_main(const std::vector<std::string>& arguments);
 int restart_in_turn_main(const std::vector<std::string>& arguments);
-int secure_node_main(const std::vector<std::string>& arguments);
 int node_backup_main(const std::vector<std::string>& arguments);
 int node_role_main(const std::vector<std::string>& arguments);
 int nodes_main(const std::vector<std::string>& arguments);
@@ -177,7 +176,6 @@ constexpr Command all_commands[] = {
     {"restart-in-turn", restart_in_turn_main},
     {"node-backup", node_backup_main},
     {"node-role", node_role_main},
-    {"secure-node", secure_node_main},
     {"nodes", nodes_main},
     {"plan", plan_main},
     {"port-forward", port_forward_main},

@@ -24,16 +24,17 @@ from namespaces import Unavailable, enter, run
 class Advice:
     def __init__(self, machines, library):
         self.m, self.address = machines, machines.switch.address
+        self.directory = machines.folder(1)  # of the cluster that the first machine's commands mean
         self.clock = Flaky(library, f'{machines.directory}/clock')
         machines.environment[2].update(self.clock.environment())
         os.mkdir(machines.folder(4))
         run('mount', '-t', 'tmpfs', '-o', 'size=400m,mode=755', 'tmpfs', machines.folder(4))
-        self.auth = expect('the first', machines.join(1, '--first', self.address(1)), r'--auth (digest:super:\w+)')[1]
-        for number in 2, 4:
-            machines.join(number, self.address(1))
+        machines.found()
+        machines.add(2, 'control')
+        machines.add(4)
 
     def synod(self, *words, on=1, code=0):
-        return self.m.on(on, *words, '--dir', self.m.folder(on), code=code)
+        return self.m.on(on, *words, '--dir', self.directory if on == 1 else self.m.folder(on), code=code)
 
     def findings(self, check):
         checks = json.loads(self.synod('doctor', '--output=json', code=1))['checks']
@@ -46,24 +47,32 @@ class Advice:
         wait_for(f'the finding on {check} to go', lambda: not self.findings(check), interval=0.3)
 
     def typed(self, command, **values):
-        return [values.get(word, word) for word in command.replace('digest:super:PASSWORD', self.auth).split()]
+        return [values.get(word, word) for word in command.split()]
 
     def more_coordinators_make_a_quorum(self):
-        """On an agent, and on machines that are new."""
-        command = self.advised('quorum', r'until there are three: synod (.*)')[1]
-        for number in 2, 3:
-            self.synod(*self.typed(command), on=number)
+        command, how = self.advised('quorum', r'there are three: synod (.*), with a token of `synod (.*?)`').groups()
+        token = expect('a token', self.synod(*how.split()), r'synod-control-\S+')[0]
+        self.synod(*self.typed(command, TOKEN=token), on=3)
         self.is_content('quorum')
 
     def a_dead_coordinator_is_removed(self):
-        self.synod('join', self.address(1), '--coordinator', '--auth', self.auth, on=4)
+        self.m.add(4, 'control')
         self.synod('down', on=3)
-        command = self.advised('quorum', rf'no response from {self.address(3)}.*remove it: synod (.*)')[1]
-        number = expect('its number', self.synod('zk', 'config'), rf'server\.(\d+)={self.address(3)}:')[1]
-        self.synod(*self.typed(command, N=number))
+        command = self.advised('quorum', rf'no response from {self.address(3)}.*remove it: synod (node remove HOST)')[1]
+        self.synod(*self.typed(command, HOST=self.address(3)))
         self.is_content('quorum')
 
     def an_app_of_root_gets_a_user(self):
+        """Without access control, so in a cluster of `synod up` beside the other."""
+        self.directory, token = self.m.directory + '/up', self.m.environment[1].pop('SYNOD_TOKEN')
+        try:
+            self.synod('up', '--detach', '--base-port=21000', '--coordinators=1', '--masters=1', '--agents=1')
+            self.give_an_app_a_user()
+        finally:
+            self.synod('down')
+            self.directory, self.m.environment[1]['SYNOD_TOKEN'] = self.m.folder(1), token
+
+    def give_an_app_a_user(self):
         app = {
             'id': 'careless',
             'cmd': 'exec sleep 1000',
@@ -139,7 +148,6 @@ def main():
         print(f'skipped: {error}')
         return SKIPPED
     machines = Machines(options.synod)
-    os.chmod(machines.directory, 0o755)
     try:
         advice = Advice(machines, options.flaky)
         for step in (

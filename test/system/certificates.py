@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""The life of certificates on three machines of `synod join`, each a network namespace.
+"""The life of certificates on three machines whose servers are started by hand, each a network namespace.
 
     certificates.py --synod PROGRAM [--rotation]
 
 Expiry is announced and named, and the advised commands end it. --rotation: the CA is replaced, a user's certificate
-is revoked, and a machine that leaves loses its access. Ends with 77 where it may make no namespaces.
+is revoked, and a retired machine loses its access. Ends with 77 where it may make no namespaces.
 """
 import argparse
 import json
@@ -38,10 +38,33 @@ class Story:
         for number, environment in machines.environment.items():
             environment['SYNOD_TLS'] = f'{machines.directory}/h{number}.pem'
             self.install(number)
-        self.auth = expect('the first', machines.join(1, '--first', self.first), r'--auth (digest:super:\w+)')[1]
-        for number in (2, 3):
-            machines.join(number, self.first, '--coordinator', '--auth', self.auth)
+        self.secrets_key = os.urandom(32).hex()
+        for number in 1, 2, 3:
+            self.start(number)
+        wait_for('three agents', lambda: self.agents() == ['active'] * 3, 60, 0.3)
         self.on(1, 'run', '--name', 'sleeper', '--', 'exec sleep 1000')
+
+    def start(self, number: int) -> None:
+        m, folder = self.m, self.m.folder(number)
+        tls, hosts = m.environment[number]['SYNOD_TLS'], [m.switch.address(n) for n in (1, 2, 3)]
+        zk = f'zk://{",".join(f"{host}:2181" for host in hosts)}/mesos?tls={tls}&login={folder}/login'
+        config = [f'dataDir={folder}/c1', f'myid={number}', 'tickTime=1000', 'minSessionTimeout=1200',
+                  'secureClientPort=2181', 'sslQuorum=true', 'synod.rights=/mesos.rights',
+                  *(f'ssl.{whose}{kind}Store.location={tls}' for whose in ('', 'quorum.') for kind in ('key', 'trust')),
+                  *(f'server.{n}={host}:2888:3888;;{host}:2181' for n, host in enumerate(hosts, 1))]
+        os.makedirs(folder, exist_ok=True)
+        for name, text in ('zoo.cfg', '\n'.join(config)), ('login', 'synod:swordfish'), ('key', self.secrets_key):
+            with open(os.open(f'{folder}/{name}', os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), 'w') as file:
+                file.write(text + '\n')
+        m.start_by_hand(number, zk, tls, {
+            'coordinator': [f'{folder}/zoo.cfg'], 'master': [f'--zk={zk}', f'--secrets_key={folder}/key'],
+            'agent': [f'--master={zk}', f'--hostname={m.switch.address(number)}'], 'services': [f'--zk={zk}']})
+
+    def agents(self) -> list[str]:
+        try:
+            return [one['state'] for one in json.loads(self.on(1, 'status', '--output=json'))['agents']]
+        except Failed:
+            return []
 
     def pem(self, name: str) -> str:
         return f'{self.ca}/{name}.pem'
@@ -104,14 +127,14 @@ def expiry(machines: Machines) -> None:
     wait_for('all nodes to report', lambda: len(s.expiries()) == 3, interval=0.2)
     expect('status', s.on(1, 'status'), 'expires on .* in 9 days.*synod tls renew h3')
     expect('doctor', s.doctor_says(), r'certificates: .*h3.* expires on .*synod tls renew')
-    expect('the metric', s.get(s.pem('client'), f'https://{s.first}:5050/metrics'),
+    leader = s.on(1, 'status', '-q', 'leader.master.address').strip()
+    expect('the metric', s.get(s.pem('client'), f'https://{leader}/metrics'),
            r'synod_certificate_expiry_timestamp_seconds\{[^}]*name="h3"[^}]*renewal="manual"')
     expect('the files', s.offline('ls'), r'h2 +node .* manual')
     expect('an expired user', machines.on(4, 'ps', '--master', s.first, '--tls', s.expired_copy('client'), code=1),
            'expired.*synod tls renew client')
-    own, machines.environment[4]['SYNOD_TLS'] = machines.environment[4]['SYNOD_TLS'], s.expired_copy('h4')
-    expect('an expired node', machines.join(4, s.first, code=1), 'expired.*synod tls renew h4')
-    machines.environment[4]['SYNOD_TLS'] = own
+    expect('an expired node', machines.on(4, 'ps', '--master', s.first, '--tls', s.expired_copy('h4'), code=1),
+           'expired.*synod tls renew h4')
 
     expect('renew', s.offline('renew'), r'(?s)extended .*renewed +\S+/h3.pem')
     for number in (1, 2, 3):
@@ -155,13 +178,13 @@ def rotation(machines: Machines) -> None:
     if s.admitted_by(s.pem('bob'), (2,)) != 0:
         raise Failed('a revoked certificate is admitted')
     node = shutil.copy(machines.environment[3]['SYNOD_TLS'], machines.directory + '/taken.pem')
-    expect('leave', s.on(3, 'leave', '--auth', s.auth), 'its certificate is revoked')
+    s.on(3, 'down')
+    s.tls('revoke', 'h3', '--force')
     wait_for('the machine to lose its access', lambda: s.admitted_by(node, (1, 2)) == 0)
-    if any(name.startswith('secrets.key') for _, _, names in os.walk(machines.directory + '/3') for name in names):
-        raise Failed('it keeps the secrets key')
     s.offline('renew', 'h3', '--force')
     s.install(3)
-    machines.join(3, s.first)
+    s.start(3)
+    wait_for('its return', lambda: s.admitted_by(machines.environment[3]['SYNOD_TLS']) == 9, 60, 0.3)
     print(' revoked certificates are rejected, and a machine returns with a new one', flush=True)
 
 

@@ -3,7 +3,7 @@
 
     cluster_backup.py --synod PROGRAM [--joined]
 
---joined: machines of `synod join` with TLS, each a network namespace; ends with 77 where it may make none.
+--joined: machines of `synod join`, each a network namespace; ends with 77 where it may make none.
 """
 import argparse
 import glob
@@ -133,9 +133,10 @@ class Joined:
 
     def found(self) -> None:
         m = self.m
-        m.secure()
-        self.auth = expect('the first', m.join(1, '--first', m.switch.address(1)), r'--auth (digest:super:\w+)')[1]
-        m.join(2, m.switch.address(1))
+        m.found()
+        self.auth = m.auth()
+        m.add(2)
+        m.allow('web')
         set_secret(['nsenter', f'--net=/run/netns/{m.switch.name(1)}', m.synod],
                    {**m.environment[1], 'SYNOD_DIR': m.folder(1)})
         self.on(1, 'secret', 'rekey')  # the key can no longer be derived from the password
@@ -162,6 +163,7 @@ class Joined:
         with open(self.key) as kept, open(m.folder(4) + '/secrets.key') as now:
             if kept.read() != now.read():
                 raise Failed('join has changed the secrets key')
+        m.on(4, 'acl', 'confirm', f'--master={m.folder(4)}/m1/master.sock')
         expect('the apps', self.on(4, 'ps'), 'web')
 
     def run(self) -> None:
@@ -171,7 +173,9 @@ class Joined:
         expect('on an agent', self.on(2, 'cluster', 'backup', file, code=1), 'pass --auth')
         self.on(2, 'cluster', 'backup', file, '--auth', self.auth)
         self.on(1, 'cluster', 'backup', file + '.local')
-        m.on(3, 'cluster', 'backup', file + '.far', '--auth', self.auth, '--master', m.switch.address(1))
+        m.on(1, 'tls', 'client', 'far', '--dir', m.folder(1) + '/ca')
+        m.on(3, 'cluster', 'backup', file + '.far', '--auth', self.auth, '--master', m.switch.address(1),
+             '--tls', m.folder(1) + '/ca/far.pem')
         told = m.on(1, 'backup', '--config', m.folder(1) + '/c1/zoo.cfg', '--to', backup)
         if 'not running' in told:
             raise Failed(f'a coordinator with TLS is taken to be down: {told}')

@@ -1,34 +1,75 @@
 #!/usr/bin/env python3
-"""A plaintext cluster of the previous release (--old DEB) is upgraded, secured, upgraded again and recovered from a
-lost quorum, by the manual's commands and under writes."""
+"""A plaintext cluster of the previous release (--old DEB) is refused by the package and keeps running. Then it is
+secured, upgraded and recovered from a lost quorum, by the manual's commands and under writes."""
 import dataclasses
+import json
+import re
+import shutil
 import sys
 import time
 
 from machines import faults, sandbox
 from machines.checks import demand, eventually
 from machines.clients import Client, ZooKeeper
-from machines.manual import apps, securing
-from machines.manual.cluster_upgrade import the_leader_loses_power
+from machines.manual import apps
+from machines.manual.cluster_upgrade import tasks, the_leader_loses_power, versions
 from machines.manual.page import Page
 from machines.manual.upgrades import install
+from machines.rig import at_once
+from machines.router import LAPTOP
+
+
+def boot_old(rig, numbers):
+    software = rig.software
+    rig.software = dataclasses.replace(software, package=software.old_package)
+    try:
+        machines = at_once(rig.boot, numbers)
+    finally:
+        rig.software = software
+    for machine in machines:
+        shutil.copy(software.package, f'{machine.root}/root/synod_new.deb')
+    return machines
+
+
+def plain_cluster(rig):
+    first, *others, worker, _ = boot_old(rig, [1, 2, 3, 4, LAPTOP])
+    auth = re.search(r'digest:super:\S+', first.shell(f'synod join --first {first.address}'))[0]
+    at_once(lambda node: node.shell(f'synod join {first.address} --coordinator --auth {auth}'), others)
+    worker.shell(f'synod join {first.address}')
+    at_once(lambda node: node.shell('systemctl enable --now synod-ingress; sync -f /'), rig.nodes)
+    first.write('/srv/apps.json', json.dumps([{'cpus': 0.05, 'mem': 64, **app} for app in (apps.WEB, apps.DATABASE)]))
+    first.shell('synod apply /srv/apps.json')
+
+
+def is_refused(node, advice):
+    def state():
+        return node.shell('dpkg-query -W -f \'${Status} ${Version}\' synod; '
+                          'systemctl show -p MainPID -p ActiveState synod-agent synod-master synod-coordinator')
+    before = state()
+    demand(advice in (said := node.shell('dpkg --install synod_new.deb', code=1)), said)
+    demand(state() == before, f'{before} became {state()}')
 
 
 def life(rig):
-    new, upgrades, nodes = rig.software.package, Page('upgrades'), Page('nodes')
-    rig.software = dataclasses.replace(rig.software, package=rig.software.old_package or new)
-    securing.plain_cluster(rig)
-    rig.software = dataclasses.replace(rig.software, package=new)
-    securing.deploy(rig)
-    plain, before = Client(ZooKeeper(rig, by_tls=False).put, 0.05), securing.tasks(rig[1])
+    upgrades = Page('upgrades')
+    plain_cluster(rig)
+    plain = Client(ZooKeeper(rig, by_tls=False).put, 0.05)
+    before = {task['id'] for task in json.loads(rig[1].shell('synod ps -o json'))['tasks']}
+    for node in rig[1], rig[4]:
+        is_refused(node, 'synod cluster secure')
+        apps.web_answers(node)
+    refused_at = time.monotonic()
+    eventually(lambda: plain.works(refused_at))
+    rig.note_tokens(rig[1].shell(upgrades.command('synod cluster secure --yes'), timeout=300))
+    rig.log_in()
+    rig.wait_until_healthy()
+    old = versions(rig)
     for machine in [*rig.nodes, rig.laptop]:
-        install(upgrades, machine, new)
-        machine.shell('mv next.deb synod_new.deb')
-        eventually(lambda: demand(securing.tasks(rig[1]) == before, 'the tasks have changed'))
-    eventually(lambda: rig[1].shell('synod status -q health.state | grep Healthy'))
-    said = securing.obstacles_change_nothing(rig, nodes)
-    demand('ZooKeeper: 192.168.' in said, said)
-    securing.secure(rig, nodes)
+        eventually(lambda: machine.shell('test ! -e /etc/synod/joined.securing'))
+        install(upgrades, machine, rig.software.package)
+        rig.wait_until_healthy()
+    demand(not set(old) & set(versions(rig)), f'the nodes have {versions(rig)}')
+    eventually(lambda: demand(tasks(rig) == before, f'{before} became {tasks(rig)}'))
     plain.stop()
     # kazoo notices a dead server only by pings, and sends none if a request comes within a third of this.
     zookeeper = ZooKeeper(rig, timeout=6)
@@ -50,18 +91,8 @@ def life(rig):
     print(f'{len(plain.acknowledged)} writes in plaintext, {len(writer.acknowledged)} by TLS')
 
 
-def without_the_package(rig):
-    securing.plain_cluster(rig, '--dir /srv/node')
-    rig[1].shell('synod run --dir /srv/node --name keeps -- sleep 4711')
-    rig[2].shell('synod cluster secure --yes --dir /srv/node', timeout=300)
-    eventually(lambda: rig[2].shell('synod status --dir /srv/node -q health.state | grep Healthy'), 90)
-    demand(len(rig.running('sleep 4711')) == 1, 'the task does not run once')
-
-
 def test(rig, check):
-    for name, part in (('a cluster is upgraded, secured, upgraded and recovered', life),
-                       ('cluster secure survives power cuts', securing.interrupted),
-                       ('cluster secure works with --dir', without_the_package)):
+    for name, part in (('a cluster is refused, secured, upgraded and recovered', life),):
         if not check.wrong:  # else its journals are kept
             rig.discard(*rig.machines.values())
             check(name, part, rig)

@@ -17,7 +17,7 @@ import subprocess
 import sys
 import time
 
-from cluster import Failed, wait_for, why_no_images
+from cluster import Failed, wait_for
 from compose_rig import busybox_files, expect, expect_in, fetch, image_of
 from dataplane_clients import kernel_state
 from image_registry import shell_files
@@ -78,6 +78,7 @@ class Story:
     def write(self, name: str, text: str) -> str:
         directory = os.path.join(self.machines.directory, name)
         os.mkdir(directory)
+        self.machines.allow(name, 'ports=8000-8003')
         for file, content in ('compose.yaml', text), ('.env', f'IMAGE={self.image}'):
             with open(os.path.join(directory, file), 'w', encoding='utf-8') as f:
                 f.write(content)
@@ -241,7 +242,6 @@ def main() -> int:
     parser.add_argument('--synod', required=True)
     options = parser.parse_args()
     os.environ['PATH'] += ':/usr/sbin:/sbin'
-    os.environ['MESOS_CONTAINER_OVERLAY'] = '10.128.0.0/9'
     try:
         if os.geteuid() != 0:
             raise Unavailable('not root')
@@ -250,13 +250,11 @@ def main() -> int:
         print(f'skipped: {error}')
         return SKIPPED
     machines = Machines(options.synod)
-    os.chmod(machines.directory, 0o755)
     try:
-        first = machines.switch.address(1)
-        auth = re.findall(r'--auth (digest:super:\w+)', machines.join(1, '--first', first))[0]
+        machines.found('--overlay', '10.128.0.0/9')
         for number in 2, 3:
-            machines.join(number, first, '--coordinator', '--auth', auth)
-        if why_not := why_no_images([f'{first}:5051']):
+            machines.add(number, 'control')
+        if why_not := machines.why_no_images():
             print(f'skipped: {why_not}')
             return SKIPPED
         story = Story(machines)

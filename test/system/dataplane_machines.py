@@ -12,7 +12,7 @@ import shutil
 import sys
 import time
 
-from cluster import Failed, wait_for, why_no_images
+from cluster import Failed, wait_for
 from dataplane_clients import address_of, app_file, call_lines, demand, kept_http, kernel_state, server_app, works
 from image_registry import Image, shell_files
 from joining import SKIPPED, Machines
@@ -32,7 +32,7 @@ def synod(machines, *words):
 
 def containers_reach_each_other(machines):
     """At a port that no app declares."""
-    if why_not := why_no_images([f'{machines.switch.address(1)}:5051']):
+    if why_not := machines.why_no_images():
         print(f' the overlay is not tried: {why_not}')
         return
     layout = os.path.join(machines.directory, 'image')
@@ -91,7 +91,6 @@ def main():
     parser.add_argument('--synod', required=True)
     options = parser.parse_args()
     os.environ['PATH'] += ':/usr/sbin:/sbin'
-    os.environ['MESOS_CONTAINER_OVERLAY'] = '10.128.0.0/9'
     try:
         if os.geteuid() != 0:
             raise Unavailable('not root')
@@ -100,12 +99,11 @@ def main():
         print(f'skipped: {error}')
         return SKIPPED
     machines = Machines(options.synod)
-    os.chmod(machines.directory, 0o755)
     try:
-        first = machines.switch.address(1)
-        machines.join(1, '--first', first)
+        machines.found('--overlay', '10.128.0.0/9')
+        machines.allow('far near')
         for number in 2, 3:
-            machines.join(number, first)
+            machines.add(number)
         containers_reach_each_other(machines)
         a_silent_machine_is_avoided(machines)
     finally:

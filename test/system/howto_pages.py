@@ -47,7 +47,6 @@ PAGES = [
                   'synod exec -i db.1': 'needs PostgreSQL', 'synod files': PLACEHOLDER}),
     Page('docs/troubleshooting.md'),
     Page('docs/nodes.md', skipped={'synod join': 'needs more machines', 'synod leave': 'needs more machines',
-                                   'synod cluster secure': 'needs a joined cluster',
                                    'synod node ': 'in secure_join.py'},
          after='synod delete web'),
     # The printed job needs PostgreSQL and writes to /srv, so it gets another command before it runs.

@@ -7,7 +7,6 @@ import argparse
 import contextlib
 import os
 import pathlib
-import re
 import shutil
 import subprocess
 import sys
@@ -29,13 +28,14 @@ def running(command):
 
 
 def play(machines):
-    auth = re.search(r'digest:super:\S+', machines.join(1, '--first', '10.0.0.1'))[0]
+    machines.found()
     work_dir = pathlib.Path(machines.directory, 'new/ingress')
-    ingress = [machines.synod, 'ingress', '--zk=zk://10.0.0.1:2181/mesos', f'--work_dir={work_dir}']
+    ingress = [machines.synod, 'ingress', f'--zk={machines.zk(1, by=1)}', f'--tls={machines.certificate(1)}',
+               f'--work_dir={work_dir}']
     with running(ingress):
         wait_for('its cache', (work_dir / 'names').exists)
         for number in 2, 3:
-            machines.join(number, '10.0.0.1', '--coordinator', '--auth', auth)
+            machines.add(number, 'control')
         wait_for('its list', lambda: works(lambda: '10.0.0.3' in (work_dir / 'coordinators').read_text()))
     machines.on(2, 'apply', '--dir', machines.folder(2), app_file(machines.directory, server_app(
         'web', 1, labels={'ingress': 'web'}, constraints=[['hostname', 'IS', '10.0.0.2']])))

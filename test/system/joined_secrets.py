@@ -24,7 +24,6 @@ class Story:
     def __init__(self, machines):
         self.m = machines
         self.first = machines.switch.address(1)
-        self.auth = ''
         self.old_keys = []
 
     def on(self, number, *words, code=0):
@@ -73,8 +72,8 @@ class Story:
         os.makedirs(self.m.folder(1))
         self.put_keys(1, [os.urandom(32).hex()])  # as the package leaves one
         os.chmod(self.file(1), 0o600)
-        self.auth = expect('the first', self.m.join(1, '--first', self.first), r'--auth (digest:super:\w+)')[1]
-        self.m.join(2, self.first, '--coordinator', '--auth', self.auth)
+        self.m.found()
+        self.m.add(2, 'control')
         out = self.in_network(1, self.m.synod, 'secret', 'set', '/shop/pw', '--dir', self.m.folder(1),
                               input='tiger\r\n')
         expect('a line from Windows', out.stdout + out.stderr, 'is set, 5 bytes')
@@ -92,20 +91,12 @@ class Story:
 
     def a_machine_that_joins_obtains_the_key(self):
         rotated = self.keys(1)
-        self.m.join(3, self.first, '--coordinator', '--auth', self.auth)
+        self.m.add(3, 'control')
         self.m.join(2, self.first)
         self.m.join(1, '--first', self.first)
         for number in (1, 2, 3):
             demand(self.keys(number) == rotated, f'machine {number} has another key after its join')
         self.a_task_gets_the_secret('one')
-
-    def nobody_else_obtains_it(self):
-        certificate = self.m.environment[4]['SYNOD_TLS']
-        for body in ('', '{}', '{"challenge":"a","proof":"00"}'):
-            out = self.in_network(4, 'curl', '-s', '-w', ' %{http_code}', '-d', body,
-                                  '--cacert', certificate, '--cert', certificate,
-                                  f'https://{self.first}:5050/synod/v1/secrets-key')
-            expect(f'a request with {body!r}', out.stdout, r'password.*\s+403$')
 
     def a_master_without_the_key_is_passed_over(self):
         rotated, second = self.keys(2), self.m.switch.address(2)
@@ -113,7 +104,8 @@ class Story:
         self.put_keys(2, self.old_keys)
         wait_for('it to withdraw', lambda: (now := self.candidates()) and second not in now, interval=0.1)
         expect('status', self.on(2, 'status'), f'{second}:5050 cannot decrypt 1 of 1 secrets')
-        out = self.in_network(2, self.m.synod, 'secret', 'set', '/shop/pw', '--master', f'{second}:5050', input='tiger')
+        out = self.in_network(2, self.m.synod, 'secret', 'set', '/shop/pw', '--master', f'{second}:5050',
+                              '--tls', self.m.certificate(2), input='tiger')
         demand(out.returncode == 0, f'a secret that is set at that master: {out.stdout}{out.stderr}')
         demand(second not in self.candidates(), 'it has encrypted the secret with its own key')
         for _ in range(2):
@@ -135,10 +127,8 @@ def main():
     machines = Machines(options.synod)
     story = Story(machines)
     try:
-        machines.secure()  # secrets reach other machines only by TLS
         for step in (story.two_machines_have_a_secret, story.the_first_rotation_leaves_no_former_key,
-                     story.a_machine_that_joins_obtains_the_key, story.nobody_else_obtains_it,
-                     story.a_master_without_the_key_is_passed_over):
+                     story.a_machine_that_joins_obtains_the_key, story.a_master_without_the_key_is_passed_over):
             step()
             print(step.__name__.replace('_', ' '), flush=True)
     except (Failed, subprocess.TimeoutExpired):

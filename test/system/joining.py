@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
 """Machines that become one cluster by `synod join`, each a network namespace with an address of its own.
 
-    joining.py --synod build/synod [--secured]
+    joining.py --synod build/synod
 
-The first founds it, the second is an agent only, the third and fourth join at once as voters. Then the first
+The first founds it, the second is a worker, the third and fourth join the control plane at once. Then the first
 machine is gone with all that it runs, and the others go on. Ends with 77 where it may make no namespaces.
---secured: each has a certificate, and speaks HTTPS.
 """
 import argparse
+import json
 import os
 import re
 import shutil
@@ -29,18 +29,55 @@ class Machines:
         self.programs: dict[int, str] = {}  # of machines that run another release
         self.switch = Switch(range(1, 5))
         self.directory = tempfile.mkdtemp(prefix='synod_joining_')
-        self.environment = {n: dict(os.environ) for n in range(1, 5)}
+        os.chmod(self.directory, 0o755)  # for the Unix users of namespaces
+        self.environment = {n: {**os.environ, 'XDG_CONFIG_HOME': f'{self.directory}/home{n}'} for n in range(1, 5)}
 
-    def secure(self) -> None:
-        files = os.path.join(self.directory, 'tls')
-        self.on(1, 'tls', 'init', '--dir', files, *(f'h{n},{self.switch.address(n)}' for n in range(1, 5)))
-        for number, environment in self.environment.items():
-            environment['SYNOD_TLS'] = os.path.join(files, f'h{number}.pem')
+    def found(self, *flags: str, number: int = 1) -> str:
+        out = self.join(number, '--first', self.switch.address(number), *flags)
+        self.note_tokens(out)
+        return out
+
+    def note_tokens(self, printed: str) -> None:
+        """From now on, commands on all machines are the administrator's."""
+        self.tokens = {kind: expect('a token', printed, rf'synod-{kind}-\S+')[0] for kind in ('control', 'worker')}
+        if administrator := re.search(r'(?<!\S)synod_\S+', printed):
+            for environment in self.environment.values():
+                environment['SYNOD_TOKEN'] = administrator[0]
+
+    def add(self, number: int, kind: str = 'worker', through: int = 1) -> str:
+        return self.join(number, self.switch.address(through), '--token', self.tokens[kind])
+
+    def allow(self, namespaces: str, *limits: str) -> None:
+        """Their tasks may use the test's files, such as images, and have these limits."""
+        for name in namespaces.split():
+            self.on(1, 'acl', 'limit', f'/{name}', f'host_paths={self.directory}', *limits, '--dir', self.folder(1))
+
+    def auth(self, number: int = 1) -> str:
+        with open(self.folder(number) + '/super') as file:
+            return 'digest:' + file.read().strip()
+
+    def certificate(self, number: int) -> str:
+        return self.folder(number) + '/node.pem'
 
     def zk(self, number: int, by: int) -> str:
         """The coordinator of one machine, as another reaches it."""
-        file = self.environment[by].get('SYNOD_TLS')
-        return f'zk://{self.switch.address(number)}:2181/mesos' + (f'?tls={file}' if file else '')
+        return f'zk://{self.switch.address(number)}:2181/mesos?tls={self.certificate(by)}'
+
+    def curl(self, number: int, *words: str) -> str:
+        return subprocess.run([*self.switch.on(number), 'curl', '-s', '-m', '10', '--noproxy', '*', *words],
+                              capture_output=True, text=True).stdout
+
+    def why_no_images(self) -> str:
+        """On the first machine; '' if nothing stands in their way."""
+        agent = self.on(1, 'status', '-q', 'agents.0.id', '--dir', self.folder(1)).strip()
+
+        def trial() -> str:
+            answer = self.curl(1, '--location-trusted', '--cacert', self.certificate(1), '--oauth2-bearer',
+                               self.environment[1]['SYNOD_TOKEN'],
+                               f'https://{self.switch.address(1)}:5050/synod/v1/agents/{agent}/synod/v1/agent')
+            return json.loads(answer).get('images', '') if answer.startswith('{') else ''
+        told: str = wait_for('the trial of images', trial, interval=0.1)
+        return '' if told.startswith('can be run') else told
 
     def folder(self, number: int) -> str:
         return os.path.join(self.directory, str(number))
@@ -66,6 +103,24 @@ class Machines:
     def join(self, number: int, *words: str, code: int = 0) -> str:
         return self.on(number, 'join', *words, '--dir', self.folder(number), code=code)
 
+    def start_by_hand(self, number: int, zk: str, tls: str, servers: dict[str, list[str]]) -> None:
+        """`servers`: flags by role. `synod keep` stands in for an init system, so that commands find them by --dir."""
+        folder, own, processes = self.folder(number), self.switch.address(number), []
+        os.makedirs(f'{folder}/logs', exist_ok=True)
+        for role, flags in servers.items():
+            name, port = f'{role[0]}1', {'coordinator': 2181, 'master': 5050, 'agent': 5051, 'services': 8080}[role]
+            os.makedirs(f'{folder}/{name}', exist_ok=True)
+            common = [] if role == 'coordinator' else [f'--ip={own}', f'--tls={tls}', f'--work_dir={folder}/{name}']
+            processes.append({'role': role, 'id': name, 'address': f'{own}:{port}', 'log': f'{folder}/logs/{name}.log',
+                              'command': [self.synod, role, *flags, *common]})
+        with open(f'{folder}/cluster.json', 'w') as file:
+            json.dump({'zk': zk, 'tls': tls, 'processes': processes}, file)
+        with open(f'{folder}/logs/up.log', 'a') as log:
+            subprocess.run(['nsenter', f'--net=/run/netns/{self.switch.name(number)}', 'setsid', '--fork', self.synod,
+                            'keep', f'--dir={folder}'],
+                           env={**self.environment[number], 'SYNOD_CLUSTER': folder}, stdout=log, stderr=log,
+                           check=True)
+
     def end(self) -> None:
         for number in range(1, 5):
             if os.path.isdir(self.folder(number)):
@@ -77,6 +132,35 @@ def expect(what: str, text: str, pattern: str) -> re.Match[str]:
     if found is None:
         raise Failed(f'{what}: no /{pattern}/ in:\n{text}')
     return found
+
+
+def a_stranger_runs_nothing(machines: Machines) -> None:
+    first = machines.switch.address(1)
+    app = json.dumps({'id': '/who', 'user': 'root', 'cmd': 'exec sleep 1000'})
+    for scheme in 'http', 'https':
+        answer = machines.curl(2, '-kL', '-w', ' %{http_code}', '--json', app, f'{scheme}://{first}:8080/v2/apps')
+        expect(f'an app without credentials, by {scheme}', answer, ' (000|40[013])$')
+
+
+def other_ways_are_rejected(machines: Machines) -> None:
+    first, own = machines.switch.address(1), machines.switch.address(2)
+    for words, advice in (([first], f'synod node token.*synod join {first} --token TOKEN'),
+                          ([first, '--coordinator', '--auth', machines.auth()], 'synod node token --control-plane'),
+                          (['--first', own, '--overlay', 'off'], '--overlay off was removed'),
+                          (['--first', own, '--secure=false'], 'cannot be turned off')):
+        expect(f'join {words}', machines.join(2, *words, code=2), f'(?s){advice}')
+    if os.path.exists(machines.folder(2)):
+        raise Failed('a rejected join has written files')
+    with open(machines.folder(1) + '/login') as login:
+        registry = f'zk://{login.read().strip()}@{first}:2181/mesos'
+    for words, code, advice in ((['acl', 'open'], 1, 'keeps its access control on'),
+                                (['acl', 'rehearse'], 1, 'keeps its access control on'),
+                                (['node', 'set', '--overlay', 'off'], 2, 'must be a /8 to /20 network'),
+                                (['cluster', 'secure'], 2, 'with release 0.8.0')):
+        expect(' '.join(words), machines.on(1, *words, '--dir', machines.folder(1), code=code), advice)
+    said = machines.on(1, 'acl', 'open', '--from-registry', f'--zk={registry}?tls={machines.certificate(1)}', code=1)
+    expect('acl open --from-registry', said, 'keeps its access control on')
+    print('a stranger runs nothing, and the cluster cannot be opened', flush=True)
 
 
 def is_closed(machines: Machines) -> None:
@@ -112,36 +196,27 @@ def a_member_is_healthy(machines: Machines) -> None:
 def run(machines: Machines) -> None:
     first = machines.switch.address(1)
     out = machines.join(1, '--first', first)
-    expect('the first', out, rf'created a cluster   agent {first}:5051')
-    expect('its limits', out, 'warning: without --secure')
-    auth = expect('how others join', out, r'--auth (digest:super:\w+)')[1]
-    expect('its page', out, 'https://' if 'SYNOD_TLS' in machines.environment[1] else 'http://')
-    print('one machine begins a cluster', flush=True)
+    a_stranger_runs_nothing(machines)
+    expect('the first', out, r'(?s)created +a cluster with TLS, access control.*https://')
+    machines.note_tokens(out)
+    other_ways_are_rejected(machines)
 
-    if own := machines.environment[2].get('SYNOD_TLS'):
-        machines.environment[2]['SYNOD_TLS'] = machines.environment[3]['SYNOD_TLS']
-        expect('a file that was copied to the wrong machine', machines.join(2, first, code=2), 'of another machine')
-        machines.environment[2]['SYNOD_TLS'] = own
-    out = machines.join(2, first)
-    expect('an agent', out, rf'joined   agent {machines.switch.address(2)}:5051')
-    expect('a stranger', machines.join(3, first, '--coordinator', code=1),
-           'only its super user may add or remove a coordinator')
+    expect('a worker', machines.add(2), rf'joined +{machines.switch.address(2)}, as a worker')
     with ThreadPoolExecutor() as at_once:
-        for out in at_once.map(lambda n: machines.join(n, first, '--coordinator', '--auth', auth), (3, 4)):
-            expect('a voter', out, 'with a coordinator')
+        for out in at_once.map(lambda n: machines.add(n, 'control'), (3, 4)):
+            expect('a voter', out, 'as a control plane node')
     config = machines.on(2, 'zk', 'config', '--zk', machines.zk(1, by=2))
     if config.count(':participant;') != 3:
         raise Failed(f'not three voters:\n{config}')
-    keeps_its_quorum(machines, auth)
+    keeps_its_quorum(machines, machines.auth())
     with open(os.path.join(machines.folder(3), 'c1/zoo.cfg')) as f:
         written = f.read()
-    expect('a voter that is told of others', machines.join(3, first), 'with a coordinator')
+    expect('a voter that is told of others', machines.join(3, first), 'as a control plane node')
     with open(os.path.join(machines.folder(3), 'c1/zoo.cfg')) as f:
         if 'superDigest' not in written or f.read() != written:
             raise Failed(f'its zoo.cfg did not stay as it was:\n{written}')
-    print('one joined as an agent, two as voters', flush=True)
-    if 'SYNOD_TLS' in machines.environment[1]:
-        is_closed(machines)
+    print('one joined as a worker, two as voters', flush=True)
+    is_closed(machines)
     out = machines.on(3, 'run', '--name', 'sleeper', '--dir', machines.folder(3), '--', 'exec sleep 1000')
     expect('a task', out, r'running 1/1')
     a_member_is_healthy(machines)
@@ -154,14 +229,13 @@ def run(machines: Machines) -> None:
         command = [machines.synod, 'zk', 'set', '-c', '/after', 'it', '--zk', third]
         return subprocess.run([*on_second, *command], capture_output=True).returncode == 0
     wait_for('writes without the first machine', goes_on, timeout=60, interval=0.2)
-    expect('the agent finds the next master', machines.join(2, machines.switch.address(3)), 'joined   agent')
+    expect('the agent finds the next master', machines.join(2, machines.switch.address(3)), 'as a worker')
     print('without the first machine the others go on', flush=True)
 
 
 def main() -> int:
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
-    parser.add_argument('--secured', action='store_true')
     options = parser.parse_args()
     try:
         enter()
@@ -170,8 +244,6 @@ def main() -> int:
         return SKIPPED
     machines = Machines(options.synod)
     try:
-        if options.secured:
-            machines.secure()
         run(machines)
     finally:
         machines.end()

@@ -36,7 +36,6 @@ volume ls; volume backup db db.tar; volume restore db db.tar --yes; ? volume mov
 nodes label a1 disk=ssd > changed; nodes label a1
 status; nodes; nodes ls; ? doctor; rebalance --dry-run; rebalance; rebalance --auto off; drain a1; drain a1 --off
 ? cluster upgrade; get nodes; alerts status; alerts enable http://127.0.0.1:9/ --delay 1h; alerts disable
-? cluster secure
 ? nodes promote a1; ? nodes demote a1
 ? nodes token; ? nodes tokens; ? nodes revoke 1; ? nodes set --size 3; ? nodes remove nobody; ? cluster backup saved
 quota /shop cpus=8; quota /shop; quota; ingress assign a.example.com /shop; ingress routes

@@ -40,8 +40,8 @@ def hosts_of_tasks(machines):
 
 def fill_the_second(machines):
     first = machines.switch.address(1)
-    machines.join(1, '--first', first)
-    machines.join(2, first)
+    machines.found('--secure')  # 0.8.0 needs the flag
+    machines.add(2)
     on_first(machines, 'drain', '--keep', first)
     apply(machines, 1)
     on_first(machines, 'drain', '--off', first)
@@ -59,21 +59,20 @@ def during_a_canary(machines):
     apply(machines, 2, upgradeStrategy={'canary': {'weight': [30], 'seconds': 1, 'hold': True}})
     command = ['nsenter', f'--net=/run/netns/{machines.switch.name(2)}', 'timeout', '90', machines.synod, 'leave',
                '--dir', machines.folder(2)]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as leave:
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                          env=machines.environment[2]) as leave:
         if not any('synod promote' in line for line in leave.stdout):
             raise Failed('leave did not say how to end the pause')
         if hosts_of_tasks(machines).count(machines.switch.address(2)) != 2:
             raise Failed('an old instance was stopped while the canary was paused')
-        # As a volume move would that began before the leave.
-        volume = os.path.join(machines.folder(2), 'a1/volumes/rows')
-        os.makedirs(os.path.join(volume, 'table'))
+        os.makedirs(os.path.join(machines.folder(2), 'a1/volumes/rows/table'))
         on_first(machines, 'promote', 'web')
         said = leave.communicate()[0]
-    if leave.returncode != 1 or 'volumes/rows' not in said:
-        raise Failed(f'leave with data that arrived meanwhile -> {leave.returncode}: {said}')
+    if leave.returncode != 0 or 'has left' not in said:
+        raise Failed(f'leave -> {leave.returncode}: {said}')
     await_all_on_the_first(machines)
-    shutil.rmtree(volume)
-    expect('leave', machines.on(2, 'leave', '--dir', machines.folder(2)), 'has left')
+    if not os.path.isdir(os.path.join(machines.folder(2), 'a1.left/volumes/rows/table')):
+        raise Failed('data that arrived meanwhile is not set aside')
 
 
 def during_an_upgrade(machines, old, new, upgraded):

@@ -54,9 +54,10 @@ def apply(machines: Machines, app: dict) -> None:
 
 
 def a_secret_file_is_no_data(machines: Machines) -> None:
-    """On the first machine, which is to leave: without TLS only the leading master's is given secrets."""
+    """On the first machine, which is to leave."""
     subprocess.run(['nsenter', f'--net=/run/netns/{machines.switch.name(1)}', machines.synod, 'secret', 'set',
-                    '/shop/pw', '--dir', machines.folder(1)], input=b'tiger', capture_output=True, check=True)
+                    '/shop/pw', '--dir', machines.folder(1)], input=b'tiger', capture_output=True, check=True,
+                   env=machines.environment[1])
     apply(machines, {'id': '/shop/api', 'cmd': 'exec sleep 1000', 'secrets': {'pw': {'source': 'shop/pw'}},
                      'constraints': [['hostname', 'IS', machines.switch.address(1)]],
                      'container': {'type': 'MESOS', 'volumes': [{'containerPath': 'pw', 'secret': 'pw'}]}})
@@ -73,38 +74,40 @@ def data_keeps_a_machine(machines: Machines) -> None:
                      'container': {'type': 'MESOS', 'volumes': [volume]}})
     row = wait_for('the row', lambda: glob.glob(machines.folder(4) + '/*/persistent/*/*/row'))[0]
     machines.on(2, 'stop', 'shop/db', '--dir', machines.folder(2))
-    expect('a stopped database', leave(machines, 4, code=1), r'app +/shop/db\n +volume +' + re.escape(row[:-4]))
-    expect('--lose-data', leave(machines, 4, '--lose-data'), r'its volumes are now in \S+\.left')
+    expect('a stopped database', leave(machines, 4, code=1), r'nowhere else:\n +' + re.escape(row[:-4]))
+    leave(machines, 4, '--lose-data')
+    if not rows_left(machines):
+        raise Failed('--lose-data has not set the volume aside')
 
-    machines.join(4, machines.switch.address(2))
+    machines.add(4, through=2)
     named = row.split('/persistent/')[0] + '/volumes/of-a-deleted-app'
     os.makedirs(named)
     with open(named + '/row', 'w', encoding='ascii'):
         pass
-    expect('a named volume that no app uses', leave(machines, 4, code=1), 'volume +' + re.escape(named))
+    expect('a named volume that no app uses', leave(machines, 4, code=1), r'nowhere else:\n +' + re.escape(named))
     shutil.rmtree(named)
     print('data keeps a machine in its cluster, whether or not an app runs on it', flush=True)
 
 
 def run(machines: Machines) -> None:
-    first = machines.switch.address(1)
-    auth = expect('the first', machines.join(1, '--first', first), r'--auth (digest:super:\w+)')[1]
-    expect('the last one', leave(machines, 1, code=1), 'the last of its cluster')
-    machines.join(4, first)
-    expect('the only coordinator', leave(machines, 1, code=1), 'only coordinator is here')
+    machines.found()
+    expect('the last one', leave(machines, 1, code=1), 'only master.*leave --now --lose-data')
+    machines.add(4)
+    expect('the only coordinator', leave(machines, 1, code=1), "the cluster's only master")
     for number in (2, 3):
-        machines.join(number, first, '--coordinator', '--auth', auth)
+        machines.add(number, 'control')
     machines.on(1, 'run', '--name', 'web', '--instances', '4', '--cpus', '0.01', '--mem', '16', '--dir',
                 machines.folder(1), '--', 'exec sleep 1000')
     print('four machines are a cluster; who may not leave is told why', flush=True)
 
     a_secret_file_is_no_data(machines)
     out = leave(machines, 3)
-    expect('a coordinator left', out, '2 coordinators remain, and both are needed')
+    expect('a coordinator left', out, 'has left')
+    expect('status', machines.on(2, 'status', '--dir', machines.folder(2)), '2 of 3 control plane nodes work')
     if left := processes_of(machines.folder(3)):
         raise Failed(f'machine 3 has left, but there run {left}')
     config = machines.on(2, 'zk', 'config', '--dir', machines.folder(2))
-    if machines.switch.address(3) in config or config.count(':participant;') != 2:
+    if machines.switch.address(3) in config or config.count('server.') != 2:
         raise Failed(f'not the two others:\n{config}')
     wait_for('the masters forget its agent', lambda: len(agents(machines, by=2)) == 3)
     wait_for('all instances elsewhere', lambda: running(machines) == 4)
@@ -115,8 +118,7 @@ def run(machines: Machines) -> None:
     wait_for('all instances on two machines', lambda: running(machines) == 4)
     print('the first machine left, through which all came', flush=True)
 
-    expect('it comes back', machines.join(3, machines.switch.address(2), '--coordinator', '--auth', auth),
-           'with a coordinator')
+    expect('it comes back', machines.add(3, 'control', through=2), 'as a control plane node')
     data_keeps_a_machine(machines)
     leave(machines, 4)
     if not rows_left(machines):

@@ -114,14 +114,13 @@ def main():
         print(f'skipped: {error}')
         return SKIPPED
     machines = Machines(options.synod)
-    os.chmod(machines.directory, 0o755)
-    first = machines.switch.address(1)
     try:
-        machines.join(1, '--first', first)
+        machines.found()
         for number in 2, 3:
-            machines.join(number, first)
+            machines.add(number)
         with subprocess.Popen([*machines.switch.on(3), machines.synod, 'ingress', f'--zk={machines.zk(1, by=3)}',
-                               f'--port={INGRESS[1]}'], stderr=subprocess.DEVNULL) as ingress:
+                               f'--tls={machines.certificate(3)}', f'--port={INGRESS[1]}'],
+                              stderr=subprocess.DEVNULL) as ingress:
             try:
                 machines.switch.visit(3, lambda: play(machines))
             finally:

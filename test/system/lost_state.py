@@ -7,6 +7,7 @@ from machines.checks import demand, eventually
 from machines.rig import at_once
 
 KEY = '/var/lib/synod/secrets.key'
+CREATE = 'synod zk create /kept --auth digest:$(cat /etc/synod/joined.super)'
 STOP = 'systemctl stop synod.target synod-agent synod-master synod-services synod-coordinator'
 
 
@@ -71,7 +72,7 @@ def one_lost_and_one_wiped(rig):
     rig.up(control=3)
     survivor, lost, wiped = rig.nodes
     survivor.shell('synod status | grep "leader 10.0.0.1:2181"')
-    survivor.shell('synod zk create /kept --auth digest:$(cat /etc/synod/joined.super)')
+    survivor.shell(CREATE)
     lost.lose_power()
     wiped.shell('systemctl stop synod-coordinator; rm -r /var/lib/synod/coordinator/*; '
                 'systemctl start synod-coordinator')
@@ -79,30 +80,24 @@ def one_lost_and_one_wiped(rig):
     demand('kept' in has_tree(survivor, True), 'the data is lost')
 
 
-def alone_without_tls(rig):
+def alone(rig):
     rig.discard(*rig.machines.values())
     node = rig.boot(1)
-    node.shell(f'synod join --first {node.address}; synod zk create /kept; synod cluster backup /root/last.backup')
+    node.shell(f'synod join --first {node.address}; {CREATE}; synod cluster backup /root/last.backup')
     node.shell('cp /etc/synod/joined.super /root/; sed -i "1i # ours" /etc/synod/joined.cfg')
     lose_state(node)
-    demand_waiting(node, False)
+    demand_waiting(node, True)
     node.shell('synod leave --now --lose-data')
     node.shell(f'synod cluster restore /root/last.backup --auth file:///root/joined.super --ip {node.address} --yes')
-    demand('kept' in has_tree(node, False), 'the backup is not restored')
-    node.shell(f'{STOP}; rm -r /var/lib/synod/*/*; synod join --first {node.address}')
-    demand('kept' not in has_tree(node, False), 'join --first has created no new cluster')
+    demand('kept' in has_tree(node, True), 'the backup is not restored')
 
 
-def three_without_tls(rig):
-    rig.discard(*rig.machines.values())
-    first, *others = at_once(rig.boot, [1, 2, 3])
-    first.shell(f'synod join --first {first.address}; synod zk create /kept')
-    password = first.read('/etc/synod/joined.super').strip()
-    for node in others:
-        node.shell(f'synod join {first.address} --coordinator --auth digest:{password}')
-    rejoins(first, False, 'coordinator/log coordinator/snapshots')
+def a_repeated_first_join_begins_nothing(rig):
+    first = rig[1]
+    rejoins(first, True, 'coordinator/log coordinator/snapshots')
     first.shell(f'{STOP}; rm -r /var/lib/synod/coordinator/*; synod join --first {first.address}')
-    demand('kept' in has_tree(first, False), 'a repeated join --first has begun a second cluster')
+    demand('kept' in eventually(lambda: has_tree(first, True)), 'it has begun a second cluster')
+    rig.wait_until_healthy()
 
 
 def configured_by_hand(rig):
@@ -127,14 +122,14 @@ def configured_by_hand(rig):
 def test(rig, check):
     rig.up(control=3)
     rig.laptop.shell('echo swordfish | synod secret set /shop/key')
-    rig[1].shell('synod zk create /kept --auth digest:$(cat /etc/synod/joined.super)')
+    rig[1].shell(CREATE)
     check("the first node loses its coordinator's data", secure_cluster_heals, rig, 1, 'coordinator/*')
     check('the first node loses all its state', secure_cluster_heals, rig, 1, '*')
     check('another node loses all its state', secure_cluster_heals, rig, 2, '*')
+    check('join --first is repeated on a node without data', a_repeated_first_join_begins_nothing, rig)
     check('all nodes lose their state, and a backup is restored', nothing_survives, rig)
     check('one node is lost, another wiped, and the third recovers', one_lost_and_one_wiped, rig)
-    check('a single node without --secure', alone_without_tls, rig)
-    check('three nodes without --secure', three_without_tls, rig)
+    check('a single node', alone, rig)
     check('an ensemble that has grown from one server', configured_by_hand, rig)
 
 

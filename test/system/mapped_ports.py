@@ -16,7 +16,7 @@ import signal
 import socket
 import sys
 
-from cluster import Failed, wait_for, why_no_images
+from cluster import Failed, wait_for
 from dataplane_clients import app_file, demand, works
 from image_registry import Image, shell_files
 from joining import SKIPPED, Machines
@@ -114,7 +114,7 @@ class Test:
         for host in MACHINE_V6:
             expect(f'at {host}', lambda host=host: call(host, 80), f'web {GATEWAY}')
             expect(f'UDP at {host}', udp_client(host, 80), f'web {GATEWAY}')
-        for caller, wanted in ('web', f'web {GATEWAY}$'), ('other', r'web 10\.87\.[1-9]'):
+        for caller, wanted in ('web', f'web {GATEWAY}$'), ('other', r'web 100\.64\.1\.[1-9]'):
             got = self.synod('exec', caller, '--', 'perl', '/client', MACHINE, '80')
             demand(re.match(wanted, got), f'from the container {caller}: {got}')
         demand(not works(lambda: self.locally(lambda: call(CLIENT_ADDRESS, 80))), "another machine's port is taken")
@@ -301,14 +301,14 @@ def main():
         print(f'skipped: {error}')
         return SKIPPED
     machines = Machines(options.synod)
-    os.chmod(machines.directory, 0o755)
     run('ip', 'addr', 'add', 'fd00::100/64', 'dev', 'lan', 'nodad')
     run('ip', *machines.switch.at(1), 'addr', 'add', '10.0.0.51/24', 'dev', 'lan')
     for address in MACHINE_V6:
         run('ip', *machines.switch.at(1), 'addr', 'add', f'{address}/64', 'dev', 'lan', 'nodad')
     try:
-        machines.join(1, '--first', MACHINE)
-        if why_not := why_no_images([f'{MACHINE}:5051']):
+        machines.found()
+        machines.allow('web other next both range flood late many old', 'ports=80-84,6000-7000')
+        if why_not := machines.why_no_images():
             print(f'skipped: {why_not}')
             return SKIPPED
         test = Test(machines)

@@ -19,20 +19,14 @@ def join_as_h1(rig, node, command):
     demand(names.count('h1') == 1 and node.address in names, f'{names}')
 
 
-def plain_cluster(rig):
-    first, second = at_once(rig.boot, [1, 2])
-    first.shell(f'synod join --first {first.address}')
-    join_as_h1(rig, second, f'synod join {first.address}')
-    second.shell(f'synod leave; hostname h2; synod join {first.address}')
-    demand('h2' in [agent['hostname'] for agent in status(first)['agents']], 'it has not got its own name')
-
-
-def secure_cluster(rig):
-    rig.discard(*rig.machines.values())
+def names_are_not_shared(rig):
     first, second, third = at_once(rig.boot, [1, 2, 3])
-    rig.note_tokens(first.shell(f'synod join --first {first.address} --secure', timeout=180))
-    rig.join(second, 'worker')
-    join_as_h1(rig, third, f'synod join {first.address} --token {rig.tokens["worker"]}')
+    rig.note_tokens(first.shell(f'synod join --first {first.address}', timeout=180))
+    join = f'synod join {first.address} --token {rig.tokens["worker"]}'
+    join_as_h1(rig, second, join)
+    second.shell(f'synod leave; hostname h2; {join}', timeout=240)
+    demand('h2' in [agent['hostname'] for agent in status(first)['agents']], 'it has not got its own name')
+    join_as_h1(rig, third, join)
 
 
 def workers_follow_the_control_plane(rig):
@@ -76,8 +70,7 @@ def overlay_changes(rig):
 
 
 def test(rig, check):
-    check("a node of a plain cluster does not get another's name", plain_cluster, rig)
-    check('nor does one of a secure cluster', secure_cluster, rig)
+    check("a node does not get another's name", names_are_not_shared, rig)
     check('workers follow the only control plane node to another address', workers_follow_the_control_plane, rig)
     check('the overlay gets another range', overlay_changes, rig)
 

@@ -12,6 +12,7 @@ import argparse
 import glob
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -23,7 +24,7 @@ from machines.machine import Machine  # noqa: E402
 from machines.sandbox import alone  # noqa: E402
 from machines.software import make_root, old_package, told  # noqa: E402
 from namespaces import Switch, Unavailable, enter  # noqa: E402
-from three_machines import MAKE_PACKAGE, SKIPPED, Story, install, shows, synod  # noqa: E402
+from three_machines import MAKE_PACKAGE, SKIPPED, Story, install, synod  # noqa: E402
 from three_machines_clients import Witness, demand  # noqa: E402
 
 # It starts only with its secret, and goes on from the last number in its volume.
@@ -64,24 +65,16 @@ class Year:
     def __init__(self, hosts: list[Host], old: str, new: str) -> None:
         self.nodes, self.spare, self.desk = hosts[:3], hosts[3], hosts[4]
         self.old, self.new = old, new
-        self.story = Story([], secured=True)
-        self.auth = ''
+        self.story = Story([])
+        self.auth = self.join_token = ''
         self.saved_rows = 0
 
     def at_desk(self, *words: str, within: float = 60) -> str:
         return synod(self.desk, *words, '--master', self.nodes[0].address, '--tls', '/root/tls/client.pem',
                      within=within)
 
-    def give_certificate(self, host: Host) -> None:
-        synod(self.desk, 'tls', 'init', '--dir', '/root/tls', f'{host},{host.address}')
-        host.shell('mkdir -p /etc/synod/tls')
-        shutil.copy(f'{self.desk.root}/root/tls/{host}.pem', f'{host.root}/etc/synod/tls')
-        host.shell(f'chgrp synod /etc/synod/tls/{host}.pem; chmod 640 /etc/synod/tls/{host}.pem; '
-                   f'echo SYNOD_TLS=/etc/synod/tls/{host}.pem >> /etc/synod/synod.conf')
-
     def join(self, host: Host) -> None:
-        self.give_certificate(host)
-        synod(host, 'join', self.nodes[0].address, '--coordinator', '--auth', self.auth, within=60)
+        synod(host, 'join', self.nodes[0].address, '--token', self.join_token, within=120)
 
     def database(self) -> Host:
         return wait_for('the database', lambda: next((host for host in self.nodes if host.rows()), None), interval=0.2)
@@ -101,11 +94,15 @@ class Year:
         first = self.nodes[0]
         for host in (*self.nodes, self.desk):
             host.install(self.old)
-        self.give_certificate(first)
-        self.auth = shows(first, r'--auth (digest:\S+)', 'join', '--first', first.address, within=60)[1]
+        synod(self.desk, 'tls', 'init', '--dir', '/root/tls', f'{self.desk},{self.desk.address}')
+        shutil.copytree(f'{self.desk.root}/root/tls', f'{first.root}/etc/synod/ca')
+        said = synod(first, 'join', '--first', first.address, '--secure', within=60)
+        self.join_token, = re.findall(r'synod-control-\S+', said)
+        self.auth = 'digest:' + first.read('/etc/synod/joined.super').strip()
         for host in self.nodes[1:]:
             self.join(host)
-        Host.token = first.shell('synod rights on --admin olga').splitlines()[-1]
+        first.shell('synod user add olga; synod acl grant olga own /')
+        Host.token, = re.findall(r'synod_\S+', first.shell('synod token new olga'))
         first.write('/root/db.json', json.dumps(DATABASE))
         wait_for('the token to count', lambda: 'olga' in first.run('synod', 'whoami').stdout, interval=0.2)
         first.shell('printf swordfish | synod secret set /shop/pw; synod apply /root/db.json')
@@ -123,21 +120,17 @@ class Year:
 
         def findings() -> dict[str, str]:
             checks = json.loads(first.run('synod', 'doctor', '--output=json').stdout)['checks']
-            return {one['check']: one['fix'] for one in checks if not one['ok']}
-        found = findings()
-        demand('synod tls auto' in found.get('certificates', '') and 'synod-backup.timer' in found.get('backup', ''),
-               f'doctor says {found}')
-        self.at_desk('tls', 'auto', '--dir', '/root/tls')
-        first.shell('systemctl enable --now synod-backup.timer; systemctl start synod-backup.service; '
-                    'ls /var/backups/synod/*.backup')
+            return {one['check']: one['fix'] for one in checks
+                    if not one['ok'] and 'synod backups' not in one['fix']}  # the year has no repository
+        first.shell('ls /var/backups/synod/*.backup')
         left = findings()
         demand(not {'quorum', 'tls', 'certificates', 'access', 'backup', 'versions', 'clocks', 'unchecked'} & set(left),
                f'doctor still says {left}')
 
     def renews_certificates(self) -> None:
         self.at_desk('tls', 'auto', '--dir', '/root/tls', '--lifetime', '30s')
-        files = {host: host.read(f'/etc/synod/tls/{host}.pem') for host in self.nodes}
-        wait_for('renewals', lambda: all(host.read(f'/etc/synod/tls/{host}.pem') != files[host] for host in files),
+        files = {host: host.read('/etc/synod/joined.pem') for host in self.nodes}
+        wait_for('renewals', lambda: all(host.read('/etc/synod/joined.pem') != files[host] for host in files),
                  interval=0.2)
         self.at_desk('tls', 'auto', '--dir', '/root/tls', '--lifetime', '30d')
 
@@ -158,11 +151,9 @@ class Year:
         lost.lose_power()
         self.nodes.remove(lost)
         here = self.nodes[0]
-        synod(here, 'drain', '--gone', str(lost), within=60)
-        number = shows(here, rf'server\.(\d+)={lost.address}:', 'zk', 'config', within=15)[1]
-        synod(here, 'zk', 'reconfig', '--remove', number, '--auth', self.auth)
-        self.at_desk('tls', 'revoke', str(lost))
-        shows(here, r'volume\s+restore\s+shop/db.1\s+FILE', 'explain', 'shop/db', within=15)
+        synod(here, 'node', 'remove', str(lost), '--lose-data', within=120)
+        wait_for('the advice to restore', interval=0.3, predicate=lambda: re.search(
+            r'volume\s+restore\s+shop/db.1\s+FILE', here.run('synod', 'explain', 'shop/db').stdout))
         self.at_desk('volume', 'restore', 'shop/db.1', '/root/db.tar', '--yes')
 
     def gets_a_new_machine(self) -> None:
@@ -177,9 +168,8 @@ class Year:
         for host in self.nodes:
             host.lose_power()
         self.nodes = [self.desk]
-        self.give_certificate(self.desk)
         synod(self.desk, 'cluster', 'restore', '/root/cluster.backup', '--auth', self.auth, '--yes', within=30)
-        synod(self.desk, 'acl', 'confirm')
+        synod(self.desk, 'acl', 'confirm', '--master=/var/lib/synod/master/master.sock')
         synod(self.desk, 'node', 'set', '--all-returned', within=60)
         synod(self.desk, 'volume', 'restore', 'shop/db', '/root/db.tar', '--yes', within=60)
 

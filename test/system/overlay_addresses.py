@@ -11,7 +11,7 @@ import os
 import shutil
 import sys
 
-from cluster import Failed, wait_for, why_no_images
+from cluster import Failed, wait_for
 from dataplane_clients import address_of, app_file, demand
 from dataplane_machines import BIG_PAGE, DNS, SIZE, synod
 from image_registry import Image, shell_files
@@ -32,6 +32,15 @@ def lay_out(switch):
                           (1, f'route add {ROUTED} via 10.0.0.2'), (1, f'route add {PUBLIC} via 10.0.0.3')):
         run('ip', *switch.at(number), *words.split())
     run(*switch.on(3), 'nft', '-f', '-', text=NAT)
+
+
+def start_behind_nat(machines):
+    """By hand, since `synod join` needs a path without NAT."""
+    ca, own = machines.folder(1) + '/ca', machines.switch.address(3)
+    machines.on(1, 'tls', 'init', f'h3,{own},{PUBLIC}', '--dir', ca)
+    zk = f'zk://{machines.switch.address(1)}:2181/mesos?tls={ca}/h3.pem'
+    machines.start_by_hand(3, zk, f'{ca}/h3.pem', {'agent': [
+        f'--master={zk}', f'--hostname={own}', f'--advertise_ip={PUBLIC}', '--container_overlay=10.128.0.0/9']})
 
 
 def play(machines):
@@ -75,7 +84,6 @@ def main():
     parser.add_argument('--synod', required=True)
     options = parser.parse_args()
     os.environ['PATH'] += ':/usr/sbin:/sbin'
-    os.environ['MESOS_CONTAINER_OVERLAY'] = '10.128.0.0/9'
     try:
         if os.geteuid() != 0:
             raise Unavailable('not root')
@@ -84,17 +92,15 @@ def main():
         print(f'skipped: {error}')
         return SKIPPED
     machines = Machines(options.synod)
-    os.chmod(machines.directory, 0o755)
     lay_out(machines.switch)
-    machines.environment[3]['MESOS_ADVERTISE_IP'] = PUBLIC
-    first = machines.switch.address(1)
     try:
-        machines.join(1, '--first', first)
-        if why_not := why_no_images([f'{first}:5051']):
+        machines.found('--overlay', '10.128.0.0/9')
+        machines.allow('routed natted')
+        if why_not := machines.why_no_images():
             print(f'skipped: {why_not}')
             return SKIPPED
-        for number in 2, 3:
-            machines.join(number, first)
+        machines.add(2)
+        start_behind_nat(machines)
         play(machines)
     finally:
         machines.end()

@@ -178,22 +178,20 @@ def a_node_is_emptied(shop: Shop, node: str, other: str) -> None:
 
 def a_machine_leaves(program: str, scratch: str) -> None:
     machines = Machines(program)
-    os.chmod(machines.directory, 0o755)
     first, second = machines.switch.address(1), machines.switch.address(2)
     shop = Shop(program, scratch, machines.folder(1), ('nsenter', f'--net=/run/netns/{machines.switch.name(1)}'))
     try:
-        machines.secure()
-        shop.environment['SYNOD_TLS'] = machines.environment[1]['SYNOD_TLS']
-        machines.join(1, '--first', first)
-        machines.join(2, first)
+        machines.found()
+        machines.add(2)
+        shop.tokens['olga'] = machines.environment[1]['SYNOD_TOKEN']
         shop.run('drain', '--keep', first, who='olga')  # so that all of it is on the second
         play(shop, everything_runs, services_call_each_other, a_project_keeps_a_row)
         shop.run('job', 'run', 'shop/long', '--detach', '--cpus=0.01', '--mem=32', '--', 'exec sleep 1000')
         wait_for('the run of the job', lambda: shop.tasks('job'), interval=0.2)
         shop.run('drain', '--off', first, who='olga')
-        machines.environment[2]['SYNOD_TOKEN'] = shop.tokens['olga']
         leave = ('leave', '--dir', machines.folder(2))
-        expect_in(machines.on(2, *leave, code=1), '/shop/db', '/shop/store/db', 'member  /', 'ensembles with')
+        expect_in(machines.on(2, *leave, code=1), '/shop_db.1.', '/shop_store.store_rows', '/members/shop_zk',
+                  'ensembles with')
         a_node_is_emptied(shop, second, first)
         wait_for('the old member to be deleted', lambda: not glob.glob(machines.folder(2) + '/*/members/*'))
         machines.on(2, *leave)

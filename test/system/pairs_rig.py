@@ -111,8 +111,9 @@ class Shop:
             self.ingress.wait()
 
     def add_team(self) -> None:
-        said = self.run('rights', 'on', '--admin', 'olga', who='olga')
-        self.tokens['olga'] = next(word for word in reversed(said.split()) if word.startswith('synod_'))
+        if not self.tokens['olga']:
+            said = self.run('rights', 'on', '--admin', 'olga', who='olga')
+            self.tokens['olga'] = next(word for word in reversed(said.split()) if word.startswith('synod_'))
         self.run('user', 'add', 'ann', who='olga')
         self.run('rights', 'grant', 'ann', 'own', '/shop', who='olga')
         self.run('rights', 'limit', '/shop', 'root=yes', f'host_paths={self.image}', who='olga')

@@ -12,12 +12,7 @@ REINSTALL = 'apt purge synod; dpkg --install synod_new.deb'
 
 
 def create(node):
-    return node.shell(f'synod join --first {node.address} --secure 2>&1', timeout=180)
-
-
-def convert(node):
-    node.shell(f'synod join --first {node.address}')
-    return node.shell('synod cluster secure --yes 2>&1', timeout=300)
+    return node.shell(f'synod join --first {node.address} 2>&1', timeout=180)
 
 
 def accepted_by(node, certificate):
@@ -39,13 +34,13 @@ def demand_rejected(node, certificate):
     demand(not servers, f'{certificate} is accepted by {servers}')
 
 
-def replace_cluster(node, end, begin=create):
+def replace_cluster(node, end):
     """Ends the node's cluster with this script, and begins another."""
     node.shell('cp /etc/synod/joined.pem /root/old.pem')
     demand_accepted(node, '/root/old.pem')
     before = node.read(f'{CA}/authority.pem')
     node.shell(end)
-    said = begin(node)
+    said = create(node)
     demand_accepted(node, '/etc/synod/joined.pem')
     demand_rejected(node, '/root/old.pem')
     aside = node.shell(f'ls -dv {CA}.left* | tail -1').strip()
@@ -69,10 +64,10 @@ def repeated_join_keeps_its_ca(node, missing):
     demand_accepted(node, '/etc/synod/joined.pem')
 
 
-def own_ca_serves_one_cluster(node, make, begin, end=LEAVE):
+def own_ca_serves_one_cluster(node, make, end=LEAVE):
     node.shell(f'{LEAVE}; rm -r {CA}; {make}')
     before = node.read(f'{CA}/authority.pem')
-    begin(node)
+    create(node)
     demand(node.read(f'{CA}/authority.pem') == before, "the operator's CA was replaced")
     replace_cluster(node, end)
 
@@ -86,14 +81,13 @@ def test(rig, check):
     check('a CA as 0.7.0 left it, without a marker', replace_cluster, node, f'{REINSTALL}; rm -f {CA}/used')
     check('the same, after it has signed for another host', replace_cluster, node,
           f'sleep 3; synod tls init h9,10.0.0.9 --dir {CA}; {LEAVE}; rm {CA}/used')
-    check('cluster secure', replace_cluster, node, LEAVE, convert)
     check('state that was deleted by hand, except for the certificate', replace_cluster, node,
           f'{STOP}; rm -r /var/lib/synod/*/*; find /etc/synod -name "joined.*" ! -name joined.pem -delete')
-    check('a CA of tls init', own_ca_serves_one_cluster, node, f'synod tls init h9,10.0.0.9 --dir {CA}', create)
+    check('a CA of tls init', own_ca_serves_one_cluster, node, f'synod tls init h9,10.0.0.9 --dir {CA}')
     openssl = (f'mkdir {CA}; openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=Example -days 400 '
                f'-keyout {CA}/authority.key -out {CA}/authority.pem')
-    check('a CA of OpenSSL', own_ca_serves_one_cluster, node, openssl, convert)
-    check('the same in a cluster that was upgraded from 0.7.0', own_ca_serves_one_cluster, node, openssl, create,
+    check('a CA of OpenSSL', own_ca_serves_one_cluster, node, openssl)
+    check('the same in a cluster that was upgraded from 0.7.0', own_ca_serves_one_cluster, node, openssl,
           f'rm {CA}/used; dpkg --install synod_new.deb; {LEAVE}')
     check('a CA whose key was taken away', replace_cluster, node, f'{LEAVE}; rm {CA}/authority.key')
 

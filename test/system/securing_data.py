@@ -1,5 +1,5 @@
-"""After `synod cluster secure`, containers, stopped apps and projects that were down read their data;
-and a cluster that has access control already keeps its users. Before `synod acl on`, audit mode says who would not."""
+"""A single machine becomes a cluster by `synod join --first`: stopped apps read their data, and users stay.
+Before `synod acl on` or that join, the commands say which images would lose their users."""
 import json
 import re
 import sys
@@ -31,45 +31,24 @@ def two_machines(rig):
     return at_once(rig.boot, [1, 2])
 
 
-def join_in_plaintext(first, second):
-    first.shell(f'synod join --first {first.address}')
-    second.shell(f'synod join {first.address}')
-
-
-def running(node):
-    return {task['id'] for task in json.loads(node.shell('synod ps -o json'))['tasks']
-            if task['state'] == 'TASK_RUNNING'}
-
-
-def secure(node):
-    before = running(node)
-    said = node.shell('synod cluster secure --yes', timeout=300)
-    eventually(lambda: demand(running(node) == before, f'{before} became {running(node)}'), 60)
-    return said
-
-
 def data_stays_readable(rig):
-    node, second = two_machines(rig)
-    join_in_plaintext(node, second)
-    names = {'live/box': True, 'idle/box': True, 'quiet/db': False}
+    node, _ = two_machines(rig)
+    node.shell('systemctl enable --now synod.target')
+    eventually(lambda: node.shell('synod status'), 60)
+    names = {'live/box': True, 'live/db': False, 'quiet/db': False}
     node.write('/srv/apps.json', json.dumps([with_volume(f'/{name}', image) for name, image in names.items()]))
-    node.write('/srv/site/compose.yaml', json.dumps({'volumes': {'data': {}}, 'services': {'db': {
-        'image': 'busybox', 'volumes': ['data:/data'], 'stop_signal': 'SIGKILL',
-        'command': ['sh', '-c', COUNT.format('/data').replace('$', '$$')]}}}))
-    compose = 'synod compose -f /srv/site/compose.yaml'
-    node.shell(f'synod apply /srv/apps.json; {compose} up -d', timeout=300)
-    for name in *names, 'site/db':
+    node.shell('synod apply /srv/apps.json', timeout=300)
+    for name in names:
         has_started(node, name, 1)
-    node.shell(f'synod stop idle/box; synod stop quiet/db; {compose} down')
-    secure(node)
-    node.shell(f'synod restart live/box; synod start idle/box; synod start quiet/db; {compose} up -d', timeout=300)
-    for name in *names, 'site/db':
+    node.shell('synod stop quiet/db')
+    follow_advice(node, node.shell(f'synod join --first {node.address} 2>&1', timeout=300))
+    node.shell('synod restart live/box; synod restart live/db; synod start quiet/db', timeout=300)
+    for name in names:
         has_started(node, name, 2)
     node.shell('synod run --name fresh/id --foreground -- id -u | grep "^7[0-9]*$"')
 
 
 def users_stay(rig):
-    """Only a single machine can turn access control on without TLS."""
     node, second = two_machines(rig)
     node.shell('systemctl enable --now synod.target')
     token = re.search(r'synod_\S+', eventually(lambda: node.shell('synod acl on --admin olga'), 60))[0]
@@ -80,14 +59,13 @@ def users_stay(rig):
     has_started(node, 'team/box', 1)
     node.shell('synod stop quiet/db')
     node.environment = []
-    join_in_plaintext(node, second)
-    said = node.shell('synod cluster secure --yes', timeout=300)
+    said = node.shell(f'synod join --first {node.address}', timeout=300)
     node.environment = [f'SYNOD_TOKEN={token}']
     node.shell('synod restart team/box; synod start quiet/db; synod user list | grep olga')
     has_started(node, 'team/box', '[23]')
     has_started(node, 'quiet/db', 2)
     rig.note_tokens(said)
-    rig.join(rig.boot(3), 'worker')
+    rig.join(second, 'worker')
 
 
 def audit_mode_names_images(rig):
@@ -136,15 +114,6 @@ def follow_advice(node, said):
         node.shell(command)
 
 
-def jobs_survive_securing(rig):
-    node, _ = two_machines(rig)
-    node.shell(f'synod join --first {node.address}')
-    add_jobs(node)
-    follow_advice(node, node.shell('synod cluster secure 2>&1 || true'))
-    secure(node)
-    run_jobs(node)
-
-
 def jobs_survive_access_control(rig):
     node, _ = two_machines(rig)
     node.shell('systemctl enable --now synod.target')
@@ -158,9 +127,8 @@ def jobs_survive_access_control(rig):
 
 
 def test(rig, check):
-    check('jobs run after cluster secure, if its advice is followed', jobs_survive_securing, rig)
     check('jobs run after acl on, if the advice of audit mode is followed', jobs_survive_access_control, rig)
-    check('containers, stopped apps and projects keep their data', data_stays_readable, rig)
+    check('running and stopped apps keep their data', data_stays_readable, rig)
     check('a cluster with access control keeps its users', users_stay, rig)
     check('audit mode names the images that would lose their users', audit_mode_names_images, rig)
 

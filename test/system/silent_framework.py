@@ -9,17 +9,20 @@ import argparse
 import http.client
 import json
 import shutil
+import ssl
 import sys
 
 from joining import SKIPPED, Machines, expect
 from namespaces import Unavailable, enter
 
 
-def take_offers(master: str) -> http.client.HTTPConnection:
-    connection = http.client.HTTPConnection(master, 5050, timeout=30)
-    call = {'type': 'SUBSCRIBE', 'subscribe': {'framework_info': {'user': 'root', 'name': 'silent'}}}
+def take_offers(machines: Machines) -> http.client.HTTPConnection:
+    connection = http.client.HTTPSConnection(machines.switch.address(1), 5050, timeout=30,
+                                             context=ssl.create_default_context(cafile=machines.certificate(1)))
+    call = {'type': 'SUBSCRIBE', 'subscribe': {'framework_info': {'user': '', 'name': 'silent'}}}
     connection.request('POST', '/api/v1/scheduler', json.dumps(call),
-                       {'Content-Type': 'application/json', 'Accept': 'application/json'})
+                       {'Content-Type': 'application/json', 'Accept': 'application/json',
+                        'Authorization': 'Bearer ' + machines.environment[2]['SYNOD_TOKEN']})
     events = connection.getresponse()
     while json.loads(events.read(int(events.readline())))['type'] != 'OFFERS':
         pass
@@ -37,9 +40,8 @@ def main() -> int:
         return SKIPPED
     machines = Machines(options.synod)
     try:
-        master = machines.switch.address(1)
-        machines.join(1, '--first', master)
-        connection = machines.switch.visit(2, lambda: take_offers(master))
+        machines.found()
+        connection = machines.switch.visit(2, lambda: take_offers(machines))
         machines.switch.unplug(2)
         out = machines.on(1, 'run', '--name', 'web', '--dir', machines.folder(1), '--', 'exec sleep 1000')
         expect('an app', out, 'running 1/1')

@@ -9,7 +9,7 @@ import shutil
 import subprocess
 import sys
 
-from cluster import Failed, wait_for, why_no_images
+from cluster import Failed, wait_for
 from image_registry import Image, shell_files
 from joining import SKIPPED, Machines, expect
 from namespaces import Unavailable, enter
@@ -62,14 +62,15 @@ class Story:
 
     def ask(self, *words):
         """Whatever its exit code."""
-        return subprocess.run(self.command(*words), capture_output=True, text=True, timeout=60).stdout
+        return subprocess.run(self.command(*words), capture_output=True, text=True, timeout=60,
+                              env=self.m.environment[self.leader]).stdout
 
     def explained(self, name, pattern):
         return wait_for(f'`explain {name}` to say {pattern}',
                         lambda: re.search(pattern, ' '.join(self.ask('explain', name).split())), 60, 0.2)
 
     def join(self, number):
-        self.m.join(number, self.m.switch.address(self.leader))
+        self.m.add(number, through=self.leader)
 
     def before_the_loss(self):
         m, saved = self.m, f'{self.m.directory}/moved.tar'
@@ -93,8 +94,9 @@ class Story:
     def restore(self):
         self.synod('down')
         self.leader = RESTORED
-        self.synod('cluster', 'restore', f'{self.m.directory}/cluster.backup', '--yes',
-                   '--auth', f'file://{self.m.folder(FIRST)}/super', '--ip', self.m.switch.address(RESTORED))
+        self.m.note_tokens(self.synod('cluster', 'restore', f'{self.m.directory}/cluster.backup', '--yes', '--auth',
+                                      self.m.auth(FIRST), '--ip', self.m.switch.address(RESTORED)))
+        self.m.on(RESTORED, 'acl', 'confirm', f'--master={self.m.folder(RESTORED)}/m1/master.sock')
 
     def newer_volumes_are_awaited(self):
         self.run_job('report')
@@ -196,12 +198,10 @@ class FormerNodeFirst(Story):
 
 
 def play(machines, story):
-    address = machines.switch.address(FIRST)
-    machines.join(FIRST, '--first', address)
-    found = []
-    machines.switch.visit(FIRST, lambda: found.append(why_no_images([f'{address}:5051'])))
-    if found[0]:
-        print(f'skipped: {found[0]}')
+    machines.found()
+    machines.allow('moved later report new')
+    if why_not := machines.why_no_images():
+        print(f'skipped: {why_not}')
         return SKIPPED
     story(machines).play()
     return 0

@@ -1,4 +1,4 @@
-"""On a cluster of `join --secure`, a task's own identity is enough to use the coordinators, and gives no more."""
+"""On a cluster of `synod join`, a task's own identity is enough to use the coordinators, and gives no more."""
 import os
 import re
 import shutil
@@ -286,10 +286,6 @@ def test(rig, check):
     check('the status names the init step', init_step, rig)
     check('a session survives restarts', restarts, rig)
     rig.join(rig.boot(4))
-    install_clients(rig[4])
-    rig.synod('acl open')
-    rig.laptop.environment = ['SYNOD_TLS=/root/writer.pem']
-    check('without access control the limits are the same', lambda: (znodes(rig), keys(rig), anonymous(rig)))
     check('a new coordinator admits tasks only if the others do', a_new_coordinator_follows_the_others, rig)
 
 

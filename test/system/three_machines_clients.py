@@ -97,32 +97,3 @@ class Witness(threading.Thread):
         # Without a quorum its last write waits for ever; this ends it.
         disconnect(self.client)
         self.join(10)
-
-
-class Count(threading.Thread):
-    """Since when so many processes of a command run on these machines together."""
-
-    def __init__(self, machines: list[Machine], command: str, wanted: int) -> None:
-        super().__init__(daemon=True)
-        self.machines, self.command, self.wanted = machines, command, wanted
-        self.begin, self.took, self.seen, self.stopping = time.monotonic(), 0.0, 0, threading.Event()
-        self.start()
-
-    def run(self) -> None:
-        while not self.stopping.wait(0.2):
-            self.seen = count(self.machines, self.command)
-            if self.seen >= self.wanted:
-                self.took = time.monotonic() - self.begin
-                return
-
-    def reached(self, within: float, patience: float) -> str:
-        """Waits longer than it may take, to tell how long it took."""
-        self.join(max(0.1, self.begin + patience - time.monotonic()))
-        self.stopping.set()
-        demand(self.took, f'after {patience:.0f} s there are {self.seen} of {self.wanted}')
-        demand(self.took <= within, f'it took {self.took:.1f} s')
-        return f'after {self.took:.1f} s'
-
-
-def count(machines: list[Machine], command: str) -> int:
-    return sum(machine.processes().count(command) for machine in machines)

@@ -1146,12 +1146,6 @@ groups:
       POST /synod/v1/agent/secrets: {at: {master: member}, does: Fetch the secrets and identities of tasks, body: json}
       POST /synod/v1/agent/certificates:
         {at: {master: member}, does: Get the mTLS certificates of tasks signed, body: json}
-      POST /synod/v1/secrets-key:
-        at: {master: none}
-        does: Fetch the encrypted keys of secrets for a joining master
-        note: The caller proves that it knows the password of the cluster state.
-        body: {challenge!: string, proof!: string}
-        gives: {200: {keys!: string}}
       GET /synod/v1/table: {at: {scheduler: member}, does: Follow the table of all services, gives: {200: events}}
       POST /synod/v1/table:
         {at: {scheduler: member}, does: Follow some services, body: {only!: [string]}, gives: {200: events}}

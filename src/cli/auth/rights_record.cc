@@ -7,6 +7,7 @@
 
 #include "coordination/election/election.h"
 #include "coordination/zkclient/connect_string.h"
+#include "orchestration/rights/api.h"
 #include "orchestration/rights/keeper.h"
 #include "orchestration/rights/plans.h"
 #include "server/calls/zk_connection.h"
@@ -62,6 +63,18 @@ Status open_rights_record(Session& session, const Target& target, const std::str
     return *std::move(error);
   }
   std::optional<Status> done;
+  connection.client().get_data(path + "/" + rights::nodes_record, nullptr,
+                               [&done](const zkclient::Answer<zkclient::Data>& nodes) {
+                                 done = nodes ? rights::may_turn_off(nodes->data)
+                                              : Status();  // else the write says why
+                               });
+  connection.turn_until([&done] { return done.has_value(); }, record_patience);
+  if (const Status allowed = std::exchange(done, std::nullopt)
+                                 .value_or(Error{ErrorCode::timed_out, "no coordinator answers"});
+      !allowed) {
+    connection.leave();
+    return allowed;
+  }
   rights::Keeper keeper(session.lane(), connection.client(), path,
                         election::private_acl_for(connect), [](const auto&) {});
   keeper.start();

@@ -5,12 +5,9 @@
 
 namespace synod::cli {
 
-// Before access control is turned on: each namespace that has an app, a job or a volume gets the
-// present user of its tasks as `run_as`, unless it has one. Whether anything runs does not matter.
-Status keep_namespace_users(Session& session, const Target& target);
-
-// The same for namespaces that have a volume and run nothing, and without `root=yes`. The masters
-// keep the users of running tasks by themselves. Does nothing if access control is on already.
+// Before access control is turned on: each namespace that has a volume and runs nothing gets the
+// present user of its tasks as `run_as`, unless it has one. The masters keep the users of running
+// tasks by themselves. Does nothing if access control is on already.
 Status keep_users_of_idle_volumes(Session& session, const Target& target);
 
 }  // namespace synod::cli

@@ -11,7 +11,7 @@ json::Value with_backup_ages(Session& session, const Target& target, json::Value
     return loss;
   }
   const auto backups = ask_master(session, target, "/synod/v1/backups");
-  // Only a cluster of `join --secure` has that route.
+  // Only a cluster of `join` has that route.
   const bool is_known = backups || backups.error().code == ErrorCode::not_found;
   std::map<std::string, json::Value> times;
   for (const json::Value& app : backups ? (*backups)["apps"].items() : json::Value::Array()) {

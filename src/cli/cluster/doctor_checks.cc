@@ -102,10 +102,10 @@ class Checklist {
   }
 
   std::string how_to_add_nodes(const std::string& any) const {
-    return "on more machines, until there are three: synod join " + any +
-           (facts_.nodes["managed"].as_bool()
-                ? " --token TOKEN, with a token of `synod node token --control-plane`"
-                : " --coordinator --auth digest:super:PASSWORD");
+    return facts_.nodes["managed"].as_bool()
+               ? "on more machines, until there are three: synod join " + any +
+                     " --token TOKEN, with a token of `synod node token --control-plane`"
+               : "start a coordinator and a master on three machines: see docs/install.md";
   }
 
   // Voters can outlive the machines that have a master, as those of an adopted ensemble do.

@@ -11,7 +11,6 @@
 #include "cli/cluster/stored_cluster.h"
 #include "cli/data/backup_file.h"
 #include "cli/data/new_file.h"
-#include "cli/secure/cluster_secure.h"
 #include "cli/upgrade/cluster_upgrade.h"
 #include "cli/upgrade/node_trial.h"
 #include "coordination/coordinator/journal/offline.h"
@@ -552,8 +551,7 @@ int cluster_main(const std::vector<std::string>& arguments) {
              "restore, recover: this machine's address, if it has several or a new one");
   flags.number("base-port", &given.base_port,
                "restore: as for `synod up`, if that made the cluster");
-  flags.toggle("yes", &given.yes,
-               "restore, recover, secure: proceed; without it, only print the plan");
+  flags.toggle("yes", &given.yes, "restore, recover: proceed; without it, only print the plan");
   flags.text("backup=ID", &given.backup,
              "restore: take lost volumes from this scheduled backup, and not from the newest");
   flags.text("time=TIME", &given.time,
@@ -569,14 +567,10 @@ int cluster_main(const std::vector<std::string>& arguments) {
   given.file = words.back();
   const bool backs_up = words.front() == "backup";
   const bool recovers = words.front() == "recover";
-  const bool secures = words.front() == "secure";
-  for (const char* flag :
-       backs_up ? std::vector{"ip", "base-port", "yes", "backup", "time"}
-       : secures
-           ? std::vector{"ip", "base-port", "auth", "keep", "zk", "master", "tls", "backup", "time"}
-       : recovers
-           ? std::vector{"base-port", "auth", "keep", "zk", "master", "output", "backup", "time"}
-           : std::vector{"keep", "zk", "master", "tls", "output"}) {
+  for (const char* flag : backs_up   ? std::vector{"ip", "base-port", "yes", "backup", "time"}
+                          : recovers ? std::vector{"base-port", "auth", "keep", "zk", "master",
+                                                   "output", "backup", "time"}
+                                     : std::vector{"keep", "zk", "master", "tls", "output"}) {
     if (flags.given().contains(flag)) {
       return fail("cluster", {ErrorCode::invalid_argument,
                               fmt::format("--{} does not apply to {}", flag, words.front())});
@@ -591,7 +585,6 @@ int cluster_main(const std::vector<std::string>& arguments) {
     return fail("cluster", {ErrorCode::invalid_argument, "--keep must be positive"});
   }
   return backs_up   ? back_up_cluster(given)
-         : secures  ? secure_cluster(given.target, given.yes)
          : recovers ? recover_cluster(given)
                     : restore_cluster(given);
 }

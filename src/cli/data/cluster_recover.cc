@@ -153,16 +153,12 @@ Status check_address(Session& session, const NodePaths& paths, const std::string
 
 // As after a restore, `join` builds the node's files from its data.
 Result<int> found_again_at(Session& session, const NodePaths& paths, const std::string& address) {
-  const std::string overlay =
-      setting_in(read_content(joined_settings_path).value_or(""), "MESOS_CONTAINER_OVERLAY");
   JoinFlags flags;
   flags.hosts = {address};
-  flags.first = flags.secure = true;
+  flags.first = true;
   flags.path =
       zkclient::parse_connect_string(installed_zk(session.machine().disk())).value_or({}).path;
-  flags.overlay = overlay.empty() ? "off" : overlay;
-  stdio::println(" if this is interrupted: synod join --first {} --secure --overlay {}", address,
-                 flags.overlay);
+  stdio::println(" if this is interrupted: synod join --first {}", address);
   SYNOD_TRY(session.machine().disk().remove(paths.node_file));
   SYNOD_TRY(session.machine().disk().remove(paths.zoo_config));
   SYNOD_TRY(create_secure_cluster(session, flags, paths));
@@ -170,14 +166,11 @@ Result<int> found_again_at(Session& session, const NodePaths& paths, const std::
   return exit_success;
 }
 
-void print_next_steps(bool is_secure, const std::string& host) {
-  stdio::println(
-      "{}",
-      as_typed(is_secure
-                   ? " this node serves alone; spares and the other surviving nodes now rejoin "
-                     "the control plane by themselves"
-                   : " this node serves alone. Add others, with empty data: synod join " + host +
-                         " --coordinator"));
+void print_next_steps(bool is_secure) {
+  stdio::println("{}", is_secure
+                           ? " this node serves alone; spares and the other surviving nodes now "
+                             "rejoin the control plane by themselves"
+                           : " this node serves alone");
   stdio::println("{}",
                  as_typed(" keep the lost nodes off until they are wiped: if they start without "
                           "reaching this one, they can form a second cluster.\n"
@@ -238,7 +231,7 @@ Result<int> recover_here(Session& session, const ClusterFlags& flags) {
     SYNOD_TRY(run_program(
         session, {"systemctl", "try-restart", "synod-master.service", "synod-services.service"}));
   }
-  print_next_steps(disk.exists(paths.node_file).value_or(false), line->peer.host);
+  print_next_steps(disk.exists(paths.node_file).value_or(false));
   return exit_success;
 }
 

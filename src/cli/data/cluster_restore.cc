@@ -17,7 +17,6 @@
 #include "orchestration/controllers/duties/core/backup_jobs.h"
 #include "orchestration/controllers/nodes/stored_nodes.h"
 #include "orchestration/rights/keeper.h"
-#include "platform/machine/crypto/certificate_facts.h"
 #include "platform/ports/entropy.h"
 #include "server/config/commands.h"
 #include "server/config/escaped_output.h"
@@ -195,19 +194,15 @@ class ClusterRestore {
     return start;
   }
 
-  // The only one that is left of the machine's addresses, by its settings and its certificate.
-  Result<std::string> own_address(const std::string& tls) {
+  // The only one that is left of the machine's addresses, by its settings.
+  Result<std::string> own_address() {
     const std::string set = flags_.ip.empty() && units_ ? installed_ip(disk_) : "";
     if (!flags_.ip.empty() || (!set.empty() && !ports::is_loopback({set, 0}))) {
       return flags_.ip.empty() ? set : flags_.ip;
     }
-    const auto certificates = machine::read_certificates(tls).value_or({});
     std::vector<std::string> found;
     for (const ports::Address& one : session_.machine().network().local_addresses()) {
-      const bool fits = certificates.empty()
-                            ? !one.host.contains(':')
-                            : std::ranges::contains(certificates.front().hosts, one.host);
-      if (fits && !ports::is_loopback(one)) {
+      if (!one.host.contains(':') && !ports::is_loopback(one)) {
         found.push_back(one.host);
       }
     }
@@ -215,9 +210,7 @@ class ClusterRestore {
       return found.front();
     }
     return Error{ErrorCode::invalid_argument,
-                 found.empty() && !tls.empty()
-                     ? tls + " names no address of this machine: synod tls init HOST,ADDRESS"
-                     : "by which address do the others reach this machine? Pass --ip ADDRESS"};
+                 "by which address do the others reach this machine? Pass --ip ADDRESS"};
   }
 
   Status pause_scheduled_backups() {
@@ -251,17 +244,11 @@ class ClusterRestore {
   }
 
   Result<RestoredStart> restore_joined() {
-    const std::string tls = own_tls(disk_);
     const std::string nodes_path = masters_path() + rights::records_path + "/" + nodes::nodes_node;
     const znode::Node* records = backup_.state.tree().find(nodes_path);
     nodes::StoredNodes nodes =
         nodes::decode_nodes(records == nullptr ? "" : std::string(records->data())).value_or({});
-    if (backup_.manifest["tls"].as_bool() && tls.empty() && !nodes.records.is_managed) {
-      return Error{ErrorCode::invalid_argument,
-                   "this cluster uses TLS: set SYNOD_TLS to a node certificate of this machine. To "
-                   "create one, in the CA's directory: synod tls init HOST,ADDRESS"};
-    }
-    SYNOD_TRY_ASSIGN(const std::string address, own_address(tls));
+    SYNOD_TRY_ASSIGN(const std::string address, own_address());
     // The removal of an earlier node at this address would take the restored one.
     const auto removals = std::erase_if(nodes.records.operations, [&address](const auto& one) {
       return one.second.host == address;
@@ -276,11 +263,6 @@ class ClusterRestore {
     SYNOD_TRY(write_data({data}));
     SYNOD_TRY(write_secret(units_ ? joined_super_path : directory_ + "/super", credentials_));
     RestoredStart start{join_main, {"--first", address, "--path=" + masters_path()}};
-    if (nodes.records.is_managed) {
-      start.arguments.insert(
-          start.arguments.end(),
-          {"--secure", "--overlay=" + (nodes.overlay.empty() ? "off" : nodes.overlay)});
-    }
     if (units_) {
       SYNOD_TRY(run_program(session_, {"chown", "-R", std::string(installed_user) + ":", data}));
     } else {

@@ -9,7 +9,7 @@ Result<json::Value> ask_duty(Session& session, const Target& target, const std::
   auto answer = ask_rights(session, target, method, "/synod/v1/" + name, body);
   if (!answer && (answer.error().code == ErrorCode::not_found ||
                   answer.error().code == ErrorCode::unsupported)) {
-    return Error{ErrorCode::unsupported, "this needs a cluster of `synod join --secure`"};
+    return Error{ErrorCode::unsupported, "this needs a cluster of `synod join`"};
   }
   return answer;
 }

@@ -1,5 +1,5 @@
 synod_folder(cli/nodes LINKS synod_base synod_json synod_ports synod_machine synod_machine_posix synod_machine_crypto
   synod_access synod_http synod_zkclient synod_znode synod_coordinator_config synod_coordinator_journal
-  synod_coordinator_zookeeper synod_names_core synod_rights synod_agent synod_server_config synod_cli_client
-  synod_cli_cluster synod_server_node synod_server_roles
+  synod_coordinator_zookeeper synod_names_core synod_rights synod_server_config synod_cli_client
+  synod_cli_auth synod_cli_cluster synod_server_node synod_server_roles
   TEST_LINKS synod_cli synod_sim)

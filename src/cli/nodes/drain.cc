@@ -185,12 +185,9 @@ Result<http::Response> post_leave(Session& session, const Target& target, const 
   return call_services(session, target, std::move(request));
 }
 
-// The apps there that have a minAvailable; with `evicts`, what they can spare is stopped. nullopt:
-// no app scheduler has answered.
-std::optional<Json::Array> guarded_apps(Session& session, const Target& target, const Json& agent,
-                                        bool evicts = false) {
-  const auto answer =
-      post_leave(session, target, Json::object({{"data_on", agent["id"]}, {"evict", evicts}}));
+// The apps there that have a minAvailable. nullopt: no app scheduler has answered.
+std::optional<Json::Array> guarded_apps(Session& session, const Target& target, const Json& agent) {
+  const auto answer = post_leave(session, target, Json::object({{"data_on", agent["id"]}}));
   if (!answer || answer->status / 100 == 5) {
     return std::nullopt;
   }
@@ -207,22 +204,6 @@ bool tell_of_minimum(const Json::Array& guarded, const std::string& name, Waitin
                              as_typed("to stop it anyway: synod drain --force " + name)));
   }
   return app != guarded.end();
-}
-
-// Apps whose instances there are being replaced elsewhere; none where there is no scheduler.
-Result<std::set<std::string>> apps_that_leave(Session& session, const Target& target,
-                                              const Json& agent) {
-  const auto answer = post_leave(session, target, Json::object({{"agent_id", agent["id"]}}));
-  const bool is_denied = !answer && answer.error().code == ErrorCode::permission_denied;
-  if (is_denied || (answer && answer->status != 200)) {
-    return Error{ErrorCode::refused, is_denied ? answer.error().message : message_of(*answer)};
-  }
-  const auto json = answer ? json::parse(answer->body) : Json();
-  std::set<std::string> apps;
-  for (const Json& app : json ? (*json)["apps"].items() : Json::Array()) {
-    apps.emplace(app.as_string());
-  }
-  return apps;
 }
 
 }  // namespace
@@ -273,38 +254,6 @@ Result<Json> find_agent(const ClusterView& view, const std::string& which) {
                  "several agents are at \"" + which + "\"; name one:" + names};
   }
   return *found.front();
-}
-
-bool has_app_with_minimum(Session& session, const Target& target, const Json& agent) {
-  const auto view = read_cluster_view(session, target);
-  return view && view->subscribed("synod-services") &&
-         !guarded_apps(session, target, agent).value_or(Json::Array()).empty();
-}
-
-bool let_apps_leave(Session& session, const Target& target, const Json& agent, Waiting& waiting,
-                    const std::set<std::string>& bound_apps, bool now) {
-  const std::string name(agent["name"].as_string());
-  auto leaving = now ? std::set<std::string>() : apps_that_leave(session, target, agent);
-  if (!leaving) {
-    stdio::println(stderr, " warning: apps on {} are stopped before their replacements start: {}",
-                   name, leaving.error().message);
-  }
-  std::set<std::string> apps = std::move(leaving).value_or({});
-  std::erase_if(apps, [&](const std::string& app) { return bound_apps.contains(app); });
-  MoveProgress progress(session, target, agent);
-  Json::Array guarded = guarded_apps(session, target, agent).value_or(Json::Array());
-  while (!apps.empty() || !guarded.empty()) {
-    apps = progress.tell(apps);
-    guarded = guarded_apps(session, target, agent, apps.empty()).value_or(guarded);
-    tell_of_minimum(guarded, name, waiting);
-    if ((!apps.empty() || !guarded.empty()) && !waiting.goes_on()) {
-      stdio::println("{} {}: {}; apps continue to move off it, and nothing else was stopped: {}",
-                     session.interrupted() ? "\n" : "", name, waiting.how_it_ended(),
-                     as_typed("synod drain " + name));
-      return false;
-    }
-  }
-  return true;
 }
 
 namespace {

@@ -17,14 +17,4 @@ std::string address_of_agent(const json::Value& agent);
 // By name, id, host or address; a name that several have is no name.
 Result<json::Value> find_agent(const ClusterView& view, const std::string& which);
 
-// False also if no app scheduler answers.
-bool has_app_with_minimum(Session& session, const Target& target, const json::Value& agent);
-
-// Waits until others serve in place of what the apps run on the agent, which is expected to get no
-// new tasks; says how many are left. `bound_apps` are not waited for. False if the waiting
-// ended before. `now`: only for what apps need for their minAvailable.
-bool let_apps_leave(Session& session, const Target& target, const json::Value& agent,
-                    Waiting& waiting, const std::set<std::string>& bound_apps = {},
-                    bool now = false);
-
 }  // namespace synod::cli

@@ -1,7 +1,6 @@
-// `synod join`, in its three forms.
+// `synod join`, in its two forms.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,9 +11,7 @@ namespace synod::cli {
 
 struct JoinFlags {
   std::vector<std::string> hosts;
-  bool coordinator = false;
   bool first = false;
-  bool secure = false;
   std::string token;
   std::string auth;
   std::string path = "/mesos";
@@ -26,12 +23,9 @@ struct JoinFlags {
 // "super:PASSWORD" of --auth; empty without one.
 Result<std::string> super_of(const std::string& auth);
 
-// With certificates that the operator has made, or with none. Prints nothing with --secure.
-Status join_by_address(Session& session, const JoinFlags& flags);
 Status create_secure_cluster(Session& session, const JoinFlags& flags, const NodePaths& paths);
-// Of a secure cluster whose data has been restored here: its overlay, as --overlay takes it.
-std::optional<std::string> restored_overlay(ports::Disk& disk, const NodePaths& paths,
-                                            const std::string& path);
+// A step of that. Precondition: the node has its certificate, and the host is its address.
+Status start_first_node(Session& session, const JoinFlags& flags, const NodePaths& paths);
 // The token may be empty if the node has joined before.
 Status join_by_token(Session& session, const JoinFlags& flags, const NodePaths& paths);
 

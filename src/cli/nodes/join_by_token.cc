@@ -203,7 +203,7 @@ class TokenJoin {
     if (answer->status != 200) {
       return Error{ErrorCode::refused,
                    "this cluster accepts no join tokens while access control "
-                   "is off, or if it was not created with --secure"};
+                   "is off, or if `synod join` has not created it"};
     }
     std::string root = pinned_root(answer->body);
     if (root.empty()) {

@@ -12,18 +12,19 @@ std::string why_flags_conflict(const JoinFlags& join, const Flags& flags) {
   if (join.hosts.size() != 1 || !join.path.starts_with('/')) {
     return join.hosts.size() == 1 ? "--path begins with /" : "missing argument HOST";
   }
-  if (join.secure && !join.first) {
-    return "--secure goes with --first; other machines join with --token";
+  if (flags.given().contains("coordinator")) {
+    return "--coordinator was removed: join with a token of `synod node token --control-plane`";
   }
-  for (const std::string name : {"first", "coordinator", "auth", "path"}) {
-    if (flags.given().contains("token") && flags.given().contains(name)) {
-      return "--" + name + " does not go with --token, which decides the machine's role";
+  if (join.first && flags.given().contains("token")) {
+    return "--first does not go with --token, which joins a cluster that exists";
+  }
+  for (const std::string name : {"auth", "path", "overlay", "replace-after"}) {
+    if (!join.first && flags.given().contains(name)) {
+      return "--" + name + " goes with --first; other machines join with --token";
     }
   }
-  for (const std::string name : {"overlay", "replace-after"}) {
-    if (!join.secure && flags.given().contains(name)) {
-      return "--" + name + " goes with --first --secure";
-    }
+  if (join.overlay == "off") {
+    return "--overlay off was removed: name a range, or leave the flag out for a free one";
   }
   if (flags.given().contains("replace-after") && join.replace_after < Duration::seconds(5)) {
     return "--replace-after must be at least 5 seconds";
@@ -61,43 +62,42 @@ int join_main(const std::vector<std::string>& arguments) {
   flags.rest("HOST", &join.hosts, "a control plane node of the cluster");
   flags.toggle("first", &join.first,
                "create a cluster that others can join; HOST is this machine's own address");
-  flags.toggle("secure", &join.secure,
-               "with --first: TLS, access control, an overlay network, backups, and a control "
-               "plane that replaces its lost nodes");
   flags.text("token=TOKEN", &join.token,
-             "the join token of a cluster that was created with --secure, or file:///PATH of it");
-  flags.text("overlay=CIDR|off", &join.overlay,
-             "with --secure: the range of container addresses (default: a free one)");
+             "a join token, or file:///PATH of it; `synod node token` creates one");
+  flags.text("overlay=CIDR", &join.overlay,
+             "with --first: the range of container addresses (default: a free one)");
   flags.duration("replace-after", &join.replace_after,
-                 "with --secure: replace a lost control plane node after this long; 0 is 10m");
-  flags.toggle("coordinator", &join.coordinator,
-               "without a token: also run a voting coordinator, a master and an app scheduler");
-  flags.text("auth=CREDENTIALS", &join.auth, "digest:super:PASSWORD, for --coordinator");
-  flags.text("path=ZNODE", &join.path, "the znode of the masters' election");
+                 "with --first: replace a lost control plane node after this long; 0 is 10m");
+  flags.text("auth=CREDENTIALS", &join.auth,
+             "with --first: digest:super:PASSWORD of the cluster whose data was restored here");
+  flags.text("path=ZNODE", &join.path, "with --first: the znode of the masters' election");
   flags.text("dir=DIR", &join.directory,
              "keep state in this directory and run without systemd; `synod down --dir` stops it");
+  bool secure = true;
+  bool coordinator = false;
+  flags.toggle("secure", &secure, "has no effect: every cluster is secure");
+  flags.toggle("coordinator", &coordinator, "removed: the token decides the machine's role");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
-  if (const std::string why = why_flags_conflict(join, flags); !why.empty()) {
-    return fail("join", Error{ErrorCode::invalid_argument, why}, "synod join HOST");
+  if (const std::string why =
+          secure ? why_flags_conflict(join, flags) : "--secure cannot be turned off";
+      !why.empty()) {
+    return fail("join", Error{ErrorCode::invalid_argument, why}, "synod join --help");
   }
   Session session;
   ports::Disk& disk = session.machine().disk();
   session.reach_members_by(own_tls(disk));
   const NodePaths paths = node_paths(disk, join.directory);
-  const bool is_managed = disk.exists(paths.node_file).value_or(false);
-  // Without TLS, such a cluster would expose its znodes, and nobody could log in.
-  if (const auto overlay = join.first && own_tls(disk).empty()
-                               ? restored_overlay(disk, paths, join.path)
-                               : std::nullopt) {
-    join.secure = true;
-    join.overlay = join.overlay.empty() ? *overlay : join.overlay;
+  if (!join.first && join.token.empty() && !disk.exists(paths.node_file).value_or(false)) {
+    return fail("join",
+                Error{ErrorCode::invalid_argument,
+                      "a machine joins with a token. An administrator of the cluster gets one "
+                      "with `synod node token`, or `synod node token --control-plane`"},
+                "synod join " + join.hosts.front() + " --token TOKEN");
   }
-  const Status joined = join.secure || (join.first && is_managed)
-                            ? create_secure_cluster(session, join, paths)
-                        : is_managed || !join.token.empty() ? join_by_token(session, join, paths)
-                                                            : join_by_address(session, join);
+  const Status joined = join.first ? create_secure_cluster(session, join, paths)
+                                   : join_by_token(session, join, paths);
   return joined ? exit_success : fail("join", joined.error());
 }
 

@@ -1,9 +1,9 @@
-// `synod join --first ADDRESS --secure`: the first node starts with a certificate of a new CA. Then
+// `synod join --first ADDRESS`: the first node starts with a certificate of a new CA. Then
 // the master is told, through its own socket, what it is to manage. Every step may be repeated, and
 // the node file, which is written last, says that all are done.
 #include <fmt/format.h>
 
-#include <cstdlib>
+#include <optional>
 
 #include "cli/nodes/join.h"
 #include "cli/nodes/node_checks.h"
@@ -35,6 +35,22 @@ bool has_restored_data(ports::Disk& disk, const NodePaths& paths) {
          !disk.exists(paths.zoo_config).value_or(false);
 }
 
+// That of the secure cluster whose data is here; empty if it has none.
+std::optional<std::string> stored_overlay(ports::Disk& disk, const NodePaths& paths,
+                                          const std::string& path) {
+  if (!disk.exists(paths.data + "/log").value_or(false)) {
+    return std::nullopt;
+  }
+  const auto found =
+      coordinator::replay(disk, {paths.data + "/log", paths.data + "/snapshots"}, {});
+  const znode::Node* node =
+      found ? found->state.tree().find(path + rights::records_path + "/" + nodes::nodes_node)
+            : nullptr;
+  const nodes::StoredNodes stored =
+      nodes::decode_nodes(node == nullptr ? "" : std::string(node->data())).value_or({});
+  return stored.records.is_managed ? std::optional(stored.overlay) : std::nullopt;
+}
+
 class SecureCluster {
  public:
   SecureCluster(Session& session, JoinFlags flags, const NodePaths& paths)
@@ -54,14 +70,12 @@ class SecureCluster {
       return resume(*earlier);
     }
     SYNOD_TRY(check_not_joined(disk_, paths_));
-    SYNOD_TRY_ASSIGN(flags_.overlay, choose_overlay(session_, flags_.overlay, host_));
+    SYNOD_TRY(settle_overlay());
     SYNOD_TRY(write_certificate());
-    // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread reads the environment
-    ::setenv("SYNOD_TLS", paths_.certificate.c_str(), 1);
     flags_.hosts = {host_};
     session_.show({});
     session_.reach_members_by(paths_.certificate);
-    SYNOD_TRY(join_by_address(session_, flags_));
+    SYNOD_TRY(start_first_node(session_, flags_, paths_));
     SYNOD_TRY_ASSIGN(const std::uint32_t number, let_masters_reconfigure());
     session_.reach_members_by("");
     SecureSetup setup(session_, paths_, host_);
@@ -89,6 +103,14 @@ class SecureCluster {
         "{}",
         as_typed(" this machine already belongs to its cluster. To add others: synod node token"));
     return {};
+  }
+
+  Status settle_overlay() {
+    if (flags_.overlay.empty()) {
+      const auto stored = stored_overlay(disk_, paths_, flags_.path);
+      flags_.overlay = stored ? *stored : usual_overlay(session_, host_);
+    }
+    return check_overlay(session_, flags_.overlay, host_);
   }
 
   // Restored data has the masters' CA, so the root's key is not needed.
@@ -175,24 +197,6 @@ class SecureCluster {
 };
 
 }  // namespace
-
-std::optional<std::string> restored_overlay(ports::Disk& disk, const NodePaths& paths,
-                                            const std::string& path) {
-  if (!has_restored_data(disk, paths)) {
-    return std::nullopt;
-  }
-  const auto found =
-      coordinator::replay(disk, {paths.data + "/log", paths.data + "/snapshots"}, {});
-  const znode::Node* node =
-      found ? found->state.tree().find(path + rights::records_path + "/" + nodes::nodes_node)
-            : nullptr;
-  const nodes::StoredNodes stored =
-      nodes::decode_nodes(node == nullptr ? "" : std::string(node->data())).value_or({});
-  if (!stored.records.is_managed) {
-    return std::nullopt;
-  }
-  return stored.overlay.empty() ? "off" : stored.overlay;
-}
 
 Status create_secure_cluster(Session& session, const JoinFlags& flags, const NodePaths& paths) {
   return SecureCluster(session, flags, paths).run();

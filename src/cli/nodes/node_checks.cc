@@ -26,8 +26,10 @@ Status check_not_joined(ports::Disk& disk, const NodePaths& paths) {
   if (disk.exists(settings).value_or(false) &&
       !read_content(settings).value_or("").contains(paths.certificate)) {
     return Error{ErrorCode::already_exists,
-                 "this machine belongs to a cluster that was created without --secure (" +
-                     settings + "): run `synod leave` first"};
+                 "this machine belongs to a cluster without join tokens, or of `synod up` (" +
+                     settings +
+                     "). Convert it with `synod cluster secure` of release 0.8.0, run `synod "
+                     "leave` first, or name another --dir"};
   }
   return {};
 }
@@ -113,13 +115,7 @@ Status check_overlay(Session& session, const std::string& range, const std::stri
   return {};
 }
 
-Result<std::string> choose_overlay(Session& session, const std::string& wanted,
-                                   const std::string& host) {
-  if (!wanted.empty()) {
-    std::string range = wanted == "off" ? "" : wanted;
-    SYNOD_TRY(check_overlay(session, range, host));
-    return range;
-  }
+std::string usual_overlay(Session& session, const std::string& host) {
   // Where the machines are in 10.0.0.0/8, the rest of it is probably routed too.
   std::vector<std::string> ranges{"10.128.0.0/9", "100.64.0.0/10", "198.18.0.0/15"};
   if (host.starts_with("10.")) {
@@ -129,9 +125,7 @@ Result<std::string> choose_overlay(Session& session, const std::string& wanted,
     return ports::is_loopback({host, 0}) || !check_overlay_range(session, range, host);
   });
   const auto unused = std::ranges::find(ranges, "", use_within);
-  std::string range = unused != ranges.end() ? *unused : ranges.empty() ? "" : ranges.front();
-  SYNOD_TRY(check_overlay(session, range, host));
-  return range;
+  return unused != ranges.end() ? *unused : ranges.empty() ? "" : ranges.front();
 }
 
 }  // namespace synod::cli

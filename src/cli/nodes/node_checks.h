@@ -17,8 +17,7 @@ Status check_own_address(Session& session, const std::string& host);
 std::string own_overlay(ports::Disk& disk, const NodePaths& paths);
 // Whether the agent at `host` can use this range; an empty one is none.
 Status check_overlay(Session& session, const std::string& range, const std::string& host);
-// `wanted`: a range, "off", or empty for the first usual one that is free here, if any.
-Result<std::string> choose_overlay(Session& session, const std::string& wanted,
-                                   const std::string& host);
+// The first usual range that is free here; empty if the machine can have no overlay.
+std::string usual_overlay(Session& session, const std::string& host);
 
 }  // namespace synod::cli

@@ -44,7 +44,7 @@ Result<json::Value> submit_change(Session& session, const Target& target,
     body.set("replace_after_s", flags.replace_after.millis() / 1000);
   }
   if (!flags.overlay.empty()) {
-    body.set("overlay", flags.overlay == "off" ? "" : flags.overlay);
+    body.set("overlay", flags.overlay);
   }
   SYNOD_TRY(ask_rights(session, target, "POST", nodes::nodes_route, body));
   return ask_rights(session, target, "GET", nodes::nodes_route);

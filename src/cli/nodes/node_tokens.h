@@ -14,7 +14,7 @@ struct NodeSettingFlags {
   Duration lifetime = Duration::seconds(86'400);
   std::int64_t size = 0;   // 0: as it is
   Duration replace_after;  // the same
-  std::string overlay;     // a range or "off"; empty: as it is
+  std::string overlay;     // a range; empty: as it is
   bool all_returned = false;
 };
 

@@ -151,7 +151,7 @@ int nodes_main(const std::vector<std::string>& arguments) {
   flags.duration("timeout", &removal.limit,
                  "remove, promote, demote: stop waiting after this long; 0 is never");
   flags.text("auth=CREDENTIALS", &removal.auth,
-             "remove: digest:super:PASSWORD, for a coordinator of a cluster without --secure");
+             "remove: digest:super:PASSWORD, for a coordinator that was started by hand");
   flags.toggle("off", &off, "promote, demote: let the cluster choose the node's role again");
   flags.toggle("control-plane", &settings.control_plane,
                "token: for machines that may hold the control plane");
@@ -159,7 +159,7 @@ int nodes_main(const std::vector<std::string>& arguments) {
   flags.number("size", &settings.size, "set: the number of control plane nodes: 1, 3, 5 or 7");
   flags.duration("replace-after", &settings.replace_after,
                  "set: replace a lost control plane node after this long");
-  flags.text("overlay=CIDR", &settings.overlay, "set: the range of the overlay network, or off");
+  flags.text("overlay=CIDR", &settings.overlay, "set: the range of the overlay network");
   flags.toggle("all-returned", &settings.all_returned,
                "set: after a restore, expect no further node with volumes");
   flags.footer("CPUS and MEM are allocated/total. `synod status` lists the other servers.");

@@ -48,7 +48,7 @@ class UpgradeCommand {
       return fail("cluster", begun.error().code != ErrorCode::not_found
                                  ? begun.error()
                                  : Error{ErrorCode::unsupported,
-                                         "only a cluster of `synod join --secure` upgrades itself; "
+                                         "only a cluster of `synod join` upgrades itself; "
                                          "see docs/upgrades.md"});
     }
     state_ = *begun;

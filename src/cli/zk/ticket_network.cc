@@ -64,7 +64,7 @@ Result<Target> TicketNetwork::open() {
   if (!known || (*known)["ticket_servers"].items().empty() || !tls.enabled()) {
     return Error{ErrorCode::invalid_argument,
                  std::string("a login reaches only coordinators that admit "
-                             "tasks, as those of `join --secure` do; ") +
+                             "tasks, as those of `synod join` do; ") +
                      (protocol_ == "etcd" ? "use etcdctl at synod.etcd.port"
                                           : "give them with --zk zk://host:port,...")};
   }

@@ -329,9 +329,34 @@ void Api::set_state(const http::Request& request, http::Responder responder) {
       answer.set("link", link_(admin, token));
     }
   }
-  obey({id_of_request(request), !admin.empty()},
-       to_state(*state, admin, hash, now_ms() + usual_life_ms, asker_of(request), local),
-       std::move(responder), json::to_string(answer));
+  const auto change =
+      [this, origin = Origin{id_of_request(request), !admin.empty()},
+       plan = to_state(*state, admin, hash, now_ms() + usual_life_ms, asker_of(request), local),
+       to = std::make_shared<http::Responder>(std::move(responder)),
+       text = json::to_string(answer)](const Status& allowed) {
+        if (!allowed) {
+          const bool is_final = allowed.error().code == ErrorCode::unsupported;
+          return to->respond(http::error_response(is_final ? 409 : 503, allowed.error().message));
+        }
+        obey(origin, plan, std::move(*to), text);
+      };
+  if (may_turn_off_ && *state != access::State::on && doors_.are_on()) {
+    may_turn_off_(scope_.wrap(change));
+  } else {
+    change({});
+  }
+}
+
+Status may_turn_off(const Result<Bytes>& nodes) {
+  if (!nodes) {
+    return nodes.error().code == ErrorCode::not_found ? Status() : nodes.error();
+  }
+  const Value record = json::parse(*nodes).value_or({});
+  return record["managed"].as_bool()
+             ? Error{ErrorCode::unsupported,
+                     "A cluster of `synod join` keeps its access control on. Without a token, see "
+                     "break-glass access in docs/authentication.md"}
+             : Status();
 }
 
 void Api::put_provider(const http::Request& request, http::Responder responder) {

@@ -18,6 +18,11 @@
 
 namespace synod::rights {
 
+// The node controller's, beside the records of access control.
+inline constexpr char nodes_record[] = "nodes";
+// By that record: a cluster of `synod join` keeps its access control on.
+Status may_turn_off(const Result<Bytes>& nodes);
+
 class Api {
  public:
   // Hands a plan to the Keeper, which may live on another Lane; the answer comes on this one.
@@ -30,6 +35,10 @@ class Api {
   static void serve_rehearsed(http::Router& router, const Doors& doors);
   // Why rights cannot be judged here; "" if they can. Asked before they are switched on.
   void also_asks(std::function<std::string()> why_not_on) { why_not_on_ = std::move(why_not_on); }
+  // Asked before they are switched from on to another state.
+  void asks_before_off(std::function<void(std::function<void(Status)>)> ask) {
+    may_turn_off_ = std::move(ask);
+  }
   // A URL that logs in once as who has this token; "": there is none.
   void links_by(std::function<std::string(const std::string& name, const std::string& token)> by) {
     link_ = std::move(by);
@@ -98,9 +107,11 @@ class Api {
   Doors& doors_;
   const Change change_;
   std::function<std::string()> why_not_on_;
+  std::function<void(std::function<void(Status)>)> may_turn_off_;
   std::function<std::string(const std::string&, const std::string&)> link_;
   UserRange users_;
   std::function<Status()> why_no_provider_;
+  ports::Scope scope_;
 };
 
 }  // namespace synod::rights

@@ -207,14 +207,12 @@ Plan to_seal_again(std::string place, SecretVersion was, Bytes value, Bytes key,
   };
 }
 
-Secrets::Secrets(ports::Lane& lane, const Doors& doors, Api::Change change, Read read, Keys keys,
-                 std::string login)
+Secrets::Secrets(ports::Lane& lane, const Doors& doors, Api::Change change, Read read, Keys keys)
     : lane_(lane),
       doors_(doors),
       change_(std::move(change)),
       read_(std::move(read)),
-      keys_(std::move(keys)),
-      login_(std::move(login)) {}
+      keys_(std::move(keys)) {}
 
 void Secrets::serve(http::Router& router) {
   using access::Where;
@@ -231,7 +229,6 @@ void Secrets::serve(http::Router& router) {
   on("POST", "/synod/v1/secrets/{id...}", {Right::change, Where::app}, &Secrets::go_back);
   on("DELETE", "/synod/v1/secrets/{id...}", {Right::change, Where::app}, &Secrets::remove);
   on("POST", "/synod/v1/secrets-compare/{id...}", {Right::change, Where::app}, &Secrets::compare);
-  on("POST", "/synod/v1/secrets-key", {Right::see, Where::open}, &Secrets::transfer_keys);
 }
 
 std::shared_ptr<const Book> Secrets::book() const {
@@ -382,27 +379,6 @@ struct Secrets::Resealing {
   std::size_t done = 0;
   http::Responder responder;
 };
-
-void Secrets::transfer_keys(const http::Request& request, http::Responder responder) {
-  const Value asked = json::parse(request.body).value_or(Value());
-  const std::string_view challenge = asked["challenge"].as_string();
-  if (login_.empty() || !access::is_same_secret(asked["proof"].as_string(),
-                                                access::key_transfer_proof(login_, challenge))) {
-    responder.respond(http::error_response(
-        403,
-        "The secrets key is given only to a node that knows the password of the cluster state"));
-    return;
-  }
-  const auto keys = keys_ ? keys_() : Error{ErrorCode::not_found, "--secrets_key is not given"};
-  if (!keys) {
-    responder.respond(
-        http::error_response(503, "This master has no key for secrets: " + keys.error().message));
-    return;
-  }
-  const Bytes wrapped = access::wrapped_keys(login_, challenge, chance(), *keys);
-  responder.respond(http::json_response(
-      200, json::to_string(Value::object({{"keys", access::to_base64url(wrapped)}}))));
-}
 
 void Secrets::seal_all_again(const http::Request& request, http::Responder responder) {
   const auto keys = keys_ ? keys_() : Error{ErrorCode::not_found, "--secrets_key is not given"};

@@ -37,9 +37,7 @@ class Secrets {
   // As --secrets_key has them now.
   using Keys = std::function<Result<access::SecretKeys>()>;
 
-  // `login`: the registry's. A machine that knows it may obtain the keys; empty: none may.
-  Secrets(ports::Lane& lane, const Doors& doors, Api::Change change, Read read, Keys keys,
-          std::string login = "");
+  Secrets(ports::Lane& lane, const Doors& doors, Api::Change change, Read read, Keys keys);
 
   void serve(http::Router& router);
 
@@ -62,7 +60,6 @@ class Secrets {
   void go_back(const http::Request& request, http::Responder responder);
   void list(const http::Request& request, http::Responder responder);
   void seal_all_again(const http::Request& request, http::Responder responder);
-  void transfer_keys(const http::Request& request, http::Responder responder);
   void seal_next(const std::shared_ptr<Resealing>& work);
   void obey(const http::Request& request, Plan plan, http::Responder responder);
   std::shared_ptr<const access::Book> book() const;
@@ -74,7 +71,6 @@ class Secrets {
   const Api::Change change_;
   const Read read_;
   const Keys keys_;
-  const std::string login_;
   ports::Scope scope_;
 };
 

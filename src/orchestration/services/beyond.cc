@@ -85,7 +85,7 @@ class LimitsPreview {
   const bool is_first_;
   const std::string user_;
   json::Value exceeded_ = json::Value::array();
-  // Apart, because `cluster secure` prevents them by itself.
+  // Apart, because these do start.
   json::Value user_changes_ = json::Value::array();
 };
 

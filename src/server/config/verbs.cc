@@ -22,6 +22,12 @@ UsageError no_such_verb(const CommandInfo& command, const std::vector<std::strin
   if (words.empty()) {
     return {"a verb is required", advice};
   }
+  if (first_name(command.names) == "cluster" && words.front() == "secure") {
+    return {
+        "`cluster secure` was removed, since every joined cluster is secure. Convert an older "
+        "one with release 0.8.0, before you upgrade it",
+        advice};
+  }
   const auto suggestion = nearest(words.front(), names);
   return {"unknown verb \"" + words.front() + "\"" +
               (suggestion ? "; did you mean \"" + *suggestion + "\"?" : ""),

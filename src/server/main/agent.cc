@@ -552,7 +552,7 @@ int serve(const AgentFlags& given) {
     options.keeps_identity = true;
     add_probe_route(machine.network(), &options);
   }
-  const NodeUpkeep upkeep(machine, &options, given.node_file, given.names.overlay);
+  const NodeUpkeep upkeep(machine, &options, given.node_file);
   machine.call(lane, [&] {
     node = std::make_unique<agent::Node>(
         options,

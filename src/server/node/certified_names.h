@@ -1,4 +1,4 @@
-// Which names the certificates of a cluster of `synod join --secure` have. No name has two owners.
+// Which names the certificates of a cluster of `synod join` have. No name has two owners.
 //
 // Source  docs/formats/cluster-ca.md.
 // Purity  Functions of their arguments.

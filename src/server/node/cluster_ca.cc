@@ -321,7 +321,7 @@ class MastersCa final : public MachineCa {
     if (wanted.find("add_name") != nullptr &&
         (own.empty() || joined_address(own.front()).empty())) {
       return to(http::error_response(409,
-                                     "this needs a cluster of `synod join --secure`: other "
+                                     "this needs a cluster of `synod join`: other "
                                      "certificates keep the names that they were created with"));
     }
     store(wanted, to);

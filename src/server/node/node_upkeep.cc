@@ -16,7 +16,6 @@
 #include "server/node/host_names.h"
 #include "server/node/ingress_metrics.h"
 #include "server/node/moved_route.h"
-#include "server/node/securing.h"
 
 namespace synod::cli {
 namespace {
@@ -228,7 +227,7 @@ class NodeUpkeep::Renewal {
 };
 
 NodeUpkeep::NodeUpkeep(machine::Machine& machine, agent::Options* options,
-                       const std::string& node_file, const std::string& overlay)
+                       const std::string& node_file)
     : machine_(machine) {
   options->also_serves = [others = options->also_serves, &host = machine.host(),
                           work_dir = options->work_dir, is_root = options->is_root](
@@ -241,7 +240,6 @@ NodeUpkeep::NodeUpkeep(machine::Machine& machine, agent::Options* options,
     return others ? others(lane, router) : nullptr;
   };
   add_ingress_metrics(machine.disk(), options);
-  follow_securing(machine, overlay, options);
   if (!node_file.empty()) {
     add_moved_route(machine.processes(), node_file, options);
   }

@@ -17,8 +17,7 @@ namespace synod::cli {
 class NodeUpkeep {
  public:
   // Adds its route to options->also_serves. `node_file`: empty if the node has no role to follow.
-  NodeUpkeep(machine::Machine& machine, agent::Options* options, const std::string& node_file,
-             const std::string& overlay);
+  NodeUpkeep(machine::Machine& machine, agent::Options* options, const std::string& node_file);
   ~NodeUpkeep();
   NodeUpkeep(const NodeUpkeep&) = delete;
   NodeUpkeep& operator=(const NodeUpkeep&) = delete;

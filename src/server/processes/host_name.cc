@@ -2,21 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
-#include "platform/base/text/strings.h"
 #include "server/config/escaped_output.h"
 #include "server/config/installed.h"
 
 namespace synod::cli {
-
-bool is_host_name_taken(const json::Value& summary, const std::string& name,
-                        const std::string& address) {
-  return std::ranges::any_of(summary["slaves"].items(), [&](const json::Value& agent) {
-    return text::to_lower(agent["hostname"].as_string()) == text::to_lower(name) &&
-           !agent["pid"].as_string().contains("@" + address + ":");
-  });
-}
 
 Status choose_node_name(Session& session, bool is_taken, const std::string& address) {
   ports::Disk& disk = session.machine().disk();

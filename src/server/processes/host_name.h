@@ -13,10 +13,6 @@ namespace synod::cli {
 
 inline constexpr char address_as_name_path[] = "/etc/synod/joined.nameless";
 
-// Whether an agent at another address has it. `summary`: the master's /state-summary.
-bool is_host_name_taken(const json::Value& summary, const std::string& name,
-                        const std::string& address);
-
 // Before the units start; it warns if the name is taken. A machine that has joined keeps its name.
 Status choose_node_name(Session& session, bool is_taken, const std::string& address);
 

@@ -1,11 +1,13 @@
 #include "server/processes/join_plan.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cctype>
 
 #include "coordination/coordinator/zookeeper/authentication.h"
+#include "platform/ports/address.h"
 #include "server/config/secrets_key.h"
 
 namespace synod::cli {
@@ -24,50 +26,24 @@ struct UsualPorts {
 };
 constexpr UsualPorts usual;
 
-constexpr std::uint32_t server_number_max = 255;
-
-bool is_any(const std::string& host) { return host == "0.0.0.0" || host == "::"; }
-
-// Where clients on other machines reach a server. Its line may not say it: then as the one that was
-// named, which is how ensembles are mostly set up.
-ports::HostPort client_address(const coordinator::ServerLine& server, const JoinWishes& wishes) {
-  const auto& client = wishes.closed ? server.secure_client : server.client;
-  if (!client.has_value()) {
-    return {server.peer.host, wishes.through.port};
-  }
-  return {is_any(client->host) ? server.peer.host : client->host, client->port};
-}
-
-// All members, this machine's own among them; others on loopback are not for us. The one that was
-// named counts if no line has it: a proxy, or a cluster that lists none.
+// All voters, and this machine's own coordinator.
 std::string coordinators_of(const JoinWishes& wishes, const coordinator::ZooConfig& members) {
-  std::vector<ports::HostPort> all;
-  const auto add = [&all](const ports::HostPort& at) {
-    if (!std::ranges::contains(all, at)) {
-      all.push_back(at);
+  std::vector<std::string> all;
+  const auto add = [&all](const std::string& host) {
+    if (std::string at = ports::to_string(ports::HostPort{host, usual.client});
+        !std::ranges::contains(all, at)) {
+      all.push_back(std::move(at));
     }
   };
   for (const coordinator::ServerLine& server : members.servers) {
-    const ports::HostPort at = client_address(server, wishes);
-    if (!server.observer && !ports::is_loopback({at.host, 0}) && at.host != "localhost") {
-      add(at);
+    if (!server.observer) {
+      add(server.peer.host);
     }
   }
   if (wishes.coordinator) {
-    add({wishes.own_address, usual.client});
+    add(wishes.own_address);
   }
-  const bool is_listed = std::any_of(all.begin(), all.end(), [&](const ports::HostPort& at) {
-    return at.port == wishes.through.port &&
-           (at.host == wishes.through.host || at.host == wishes.through_host);
-  });
-  if (!is_listed) {
-    add(wishes.through);
-  }
-  std::string list;
-  for (const ports::HostPort& at : all) {
-    list += (list.empty() ? "" : ",") + ports::to_string(at);
-  }
-  return list;
+  return fmt::format("{}", fmt::join(all, ","));
 }
 
 const coordinator::ServerLine* own_line(const JoinWishes& wishes,
@@ -80,14 +56,6 @@ const coordinator::ServerLine* own_line(const JoinWishes& wishes,
   return nullptr;
 }
 
-std::uint32_t free_number(const coordinator::ZooConfig& members) {
-  std::uint32_t number = 1;
-  while (number < server_number_max && members.find_server(NodeId(number)) != nullptr) {
-    ++number;
-  }
-  return number;
-}
-
 std::string zoo_config_text(const JoinWishes& wishes, const coordinator::ZooConfig& members,
                             std::uint32_t number, const std::string& line) {
   std::string text = fmt::format(
@@ -95,19 +63,16 @@ std::string zoo_config_text(const JoinWishes& wishes, const coordinator::ZooConf
       "who belongs to it.\ntickTime=1000\nminSessionTimeout=1200\ndataDir={}\nmyid={}\n"
       "standaloneEnabled=false\nreconfigEnabled=true\nsynod.rights={}.rights\n",
       wishes.data_dir, number, wishes.path);
-  if (wishes.closed) {
-    text += fmt::format("secureClientPort={}\nsslQuorum=true\n", usual.client);
-    for (const char* whose : {"ssl.", "ssl.quorum."}) {
-      text +=
-          fmt::format("{0}keyStore.location={1}\n{0}trustStore.location={1}\n", whose, wishes.tls);
-    }
-    text += wishes.admits_tasks ? "enforce.auth.enabled=true\nenforce.auth.schemes=x509,workload\n"
-                                : "";
+  text += fmt::format("secureClientPort={}\nsslQuorum=true\n", usual.client);
+  for (const char* whose : {"ssl.", "ssl.quorum."}) {
+    text +=
+        fmt::format("{0}keyStore.location={1}\n{0}trustStore.location={1}\n", whose, wishes.tls);
   }
-  if (const std::string digest =
-          wishes.super.empty() ? wishes.super_digest : coordinator::digest_identity(wishes.super);
-      !digest.empty()) {
-    text += "DigestAuthenticationProvider.superDigest=" + digest + "\n";
+  if (wishes.admits_tasks) {
+    text += "enforce.auth.enabled=true\nenforce.auth.schemes=x509,workload\n";
+  }
+  if (!wishes.super_digest.empty()) {
+    text += "DigestAuthenticationProvider.superDigest=" + wishes.super_digest + "\n";
   }
   std::string others = coordinator::config_node_text(members);
   others.erase(others.rfind("version="));
@@ -205,40 +170,27 @@ JoinPlan plan_join(JoinWishes wishes, coordinator::ZooConfig members, const std:
   JoinPlan plan;
   const coordinator::ServerLine* own = own_line(wishes, members);
   if (own != nullptr && own->observer && own->election_port == usual.reservation) {
-    plan.is_reserved = true;
     wishes.server_id = own->id.value();
     members.servers.erase(members.servers.begin() + (own - members.servers.data()));
     own = nullptr;
   }
-  // A voter stays one, whatever was asked for.
-  const bool stays = !wishes.own_zoo_config.empty() && (wishes.first || own != nullptr);
+  const bool stays = !wishes.own_zoo_config.empty();
   if (stays) {
-    wishes.coordinator = true;
     wishes.zoo_config = wishes.own_zoo_config;
   }
   plan.coordinator = wishes.coordinator;
   plan.agent = ports::to_string(ports::HostPort{wishes.own_address, usual.agent});
-  const std::string login = wishes.has_login ? "login=" + wishes.login_path : "";
-  plan.zk = "zk://" + coordinators_of(wishes, members) + wishes.path +
-            (wishes.closed || !login.empty() ? "?" : "") +
-            (wishes.closed ? "tls=" + wishes.tls + (login.empty() ? "" : "&") : "") + login;
+  plan.zk = fmt::format("zk://{}{}?tls={}{}", coordinators_of(wishes, members), wishes.path,
+                        wishes.tls, wishes.coordinator ? "&login=" + wishes.login_path : "");
   plan.settings = settings_text(wishes, plan.zk);
   if (wishes.coordinator) {
-    plan.is_member = own != nullptr;
-    const std::uint32_t number = own != nullptr          ? own->id.value()
-                                 : wishes.server_id != 0 ? wishes.server_id
-                                                         : free_number(members);
+    plan.number = own != nullptr ? own->id.value() : wishes.server_id;
     const std::string host =
         !wishes.own_address.contains(':') ? wishes.own_address : "[" + wishes.own_address + "]";
-    const auto line = [&](std::uint16_t election, const char* role) {
-      return fmt::format("server.{}={}:{}:{}:{}{}{}:{}", number, host, usual.peer, election, role,
-                         wishes.closed ? ";;" : ";", host, usual.client);
-    };
-    plan.number = number;
-    plan.server_line = line(usual.election, "participant");
-    plan.reservation = line(usual.reservation, "observer");
+    const std::string line = fmt::format("server.{}={}:{}:{}:participant;;{}:{}", plan.number, host,
+                                         usual.peer, usual.election, host, usual.client);
     if (!stays) {
-      plan.zoo_config = zoo_config_text(wishes, members, number, plan.server_line);
+      plan.zoo_config = zoo_config_text(wishes, members, plan.number, line);
     }
     plan.settings += "SYNOD_ZOO_CFG=" + wishes.zoo_config + "\n";
   }

@@ -10,30 +10,23 @@
 #include "coordination/coordinator/config/zoo_config.h"
 #include "platform/base/ids.h"
 #include "platform/base/result.h"
-#include "platform/ports/address.h"
 #include "server/processes/up_plan.h"
 
 namespace synod::cli {
 
 struct JoinWishes {
-  ports::HostPort through = {};   // the coordinator that was named
-  std::string through_host = {};  // and the address that its name led to
-  std::string own_address = {};   // of this machine, where the others reach it
+  std::string own_address = {};  // of this machine, where the others reach it
   std::string path = "/mesos";
   bool coordinator = false;
-  bool first = false;           // there is no cluster yet: this machine founds it
-  std::string super = {};       // user:password of the super user; for coordinators
-  std::string tls = {};         // our certificate; empty: all speak clear text
-  bool closed = false;          // the coordinators speak TLS alone, too
-  bool has_login = false;       // the masters' registry is for them alone
-  std::string login_path = {};  // then: the file with its login
+  std::string tls = {};         // our certificate
+  std::string login_path = {};  // the file with the login of the masters' registry
   std::string data_dir = {};    // of the coordinator
   std::string zoo_config = {};  // the file to be written for it
-  bool admits_tasks = true;     // a closed coordinator, by their identity
+  bool admits_tasks = true;     // the coordinator, by their identity
   // The file of the ensemble's coordinator that this machine has already; it stays as it is.
   std::string own_zoo_config = {};
-  std::uint32_t server_id = 0;    // that the data has already; 0: any
-  std::string super_digest = {};  // in place of `super`
+  std::uint32_t server_id = 1;    // unless the members have a line for it
+  std::string super_digest = {};  // of the ensemble's super user
   std::string node_file = {};     // of a node that follows the node controller
   std::string overlay = {};
   std::string subnet = {};     // empty: it follows from the address
@@ -46,13 +39,7 @@ struct JoinPlan {
   std::string agent;         // host:port where this machine's answers
   bool coordinator = false;  // one runs here, and a master and a scheduler
   std::string zoo_config;    // the content to be written; empty: none, or it is there
-  std::string server_line;   // this machine's, for a reconfig
-  std::uint32_t number = 0;  // in that line
-  // An observer's line that holds the number until the server has caught up
-  // (docs/decisions/consensus.md).
-  std::string reservation;
-  bool is_reserved = false;  // that line is there already
-  bool is_member = false;    // its own line is there already
+  std::uint32_t number = 0;  // of its coordinator
   UpPlan own;                // the processes, if they are ours to keep
 };
 

@@ -11,7 +11,6 @@
 #include "server/config/escaped_output.h"
 #include "server/config/installed.h"
 #include "server/duties/node_ingress.h"
-#include "server/node/securing.h"
 #include "server/processes/down.h"
 #include "server/processes/host_name.h"
 #include "server/processes/join_start.h"
@@ -90,7 +89,7 @@ int stop_local_node(Session& session, const NodePaths& paths) {
 Status set_local_state_aside(ports::Disk& disk, const NodePaths& paths) {
   std::vector<std::string> directories;
   std::vector<std::string> files = {paths.super, paths.login, paths.certificate,
-                                    securing_file(paths), paths.spare_config};
+                                    paths.spare_config};
   if (paths.has_units()) {
     directories = installed_work_dirs();
     directories.push_back(paths.data);

@@ -16,8 +16,8 @@
 #include "server/processes/join_start.h"
 #include "server/processes/local_node.h"
 #include "server/processes/set_aside.h"
-#include "server/roles/conversion.h"
 #include "server/roles/moved_control_plane.h"
+#include "server/roles/own_settings.h"
 #include "server/roles/stored_ca.h"
 
 namespace synod::cli {
@@ -87,20 +87,16 @@ Result<JoinPlan> plan_role(const NodePaths& paths, const std::string& host,
                            const json::Value& role) {
   SYNOD_TRY_ASSIGN(const coordinator::ZooConfig members,
                    coordinator::parse_members(std::string(role["members"].as_string())));
-  const auto voter = std::ranges::find(members.servers, false, &coordinator::ServerLine::observer);
-  if (voter == members.servers.end()) {
+  if (std::ranges::all_of(members.servers, &coordinator::ServerLine::observer)) {
     return Error{ErrorCode::malformed, "the master has named no coordinator"};
   }
   JoinWishes wishes;
-  wishes.through = voter->secure_client.value_or(ports::HostPort{voter->peer.host, 2181});
   wishes.own_address = host;
   wishes.path = role["path"].as_string();
   wishes.coordinator = role["number"].as_int() != 0;
   wishes.super_digest = role["super_digest"].as_string();
   wishes.tls = paths.certificate;
-  wishes.closed = true;
   wishes.admits_tasks = role["admits_tasks"].as_bool();
-  wishes.has_login = wishes.coordinator;
   wishes.login_path = paths.login;
   wishes.data_dir = paths.data;
   wishes.zoo_config = paths.zoo_config;

@@ -30,7 +30,7 @@ synod_machines_test(securing_data 1200 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DI
 synod_machines_test(reused_ca 900 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/reused_ca.py")
 synod_machines_test(nested_node 600 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/nested_node.py")
 synod_machines_test(lost_state 1200 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/lost_state.py")
-synod_machines_test(cluster_life 2400 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/cluster_life.py")
+synod_machines_test(cluster_life 2400 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/cluster_life.py" --old last)
 synod_machines_test(ingress_address 1200 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/ingress_address.py")
 synod_machines_test(acme_machines 1200 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/acme_machines.py")
 synod_machines_test(compose_team 900 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/compose_team.py")
@@ -50,7 +50,7 @@ set_tests_properties(system_page_upgrades PROPERTIES TIMEOUT 2400)
 # The first of these to run builds the last release.
 synod_machines_test(release_upgrade 2400 HUNT ${machines} manual upgrades --old last)
 set_tests_properties(system_compose_upgrade system_rejoin_upgrade system_release_upgrade system_volume_upgrade
-  system_image_volumes_upgrade PROPERTIES RESOURCE_LOCK last_release)
+  system_image_volumes_upgrade system_cluster_life PROPERTIES RESOURCE_LOCK last_release)
 # Fixed seeds: see README.md.
 foreach(day leader-lost removed-while-cut-off drained-while-cut-off job-cut-off task-ports-closed drain-during-failover
     compose-during-failover 4 12 14)

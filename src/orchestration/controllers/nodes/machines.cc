@@ -172,11 +172,11 @@ Status change_overlay(StoredNodes& stored, const std::string& range) {
     return Error{ErrorCode::invalid_argument, "the overlay network " + range + " " + why};
   };
   const auto parsed = names::core::parse_ip_range(range);
-  if (!range.empty() && (!parsed || parsed->prefix < 8 || parsed->prefix > 20)) {
+  if (!parsed || parsed->prefix < 8 || parsed->prefix > 20) {
     return fault("must be a /8 to /20 network, such as 10.128.0.0/9");
   }
   for (const char* reserved : {"10.87.0.0/16", "127.0.0.0/8", "224.0.0.0/4", "240.0.0.0/4"}) {
-    if (parsed && parsed->overlaps(names::core::parse_ip_range(reserved).value_or(IpRange()))) {
+    if (parsed->overlaps(names::core::parse_ip_range(reserved).value_or(IpRange()))) {
       return fault(std::string("overlaps ") + reserved + ", which is reserved");
     }
   }
@@ -190,7 +190,7 @@ Status change_overlay(StoredNodes& stored, const std::string& range) {
   }
   for (const auto& [host, machine] : stored.records.machines) {
     const auto address = names::core::parse_ipv4(host);
-    if (parsed && (!address || parsed->overlaps(IpRange{*address, 32}))) {
+    if (!address || parsed->overlaps(IpRange{*address, 32})) {
       return fault(address ? "contains the node " + host : "needs IPv4 addresses, not " + host);
     }
     if (!add_machine(changed, host)) {

@@ -36,7 +36,8 @@ TEST_F(Machines, AnotherRangeGivesEachNodeASubnetOfIt) {
   agents = {{"10.1.0.1", {.agent = "a"}, true},
             {"10.2.0.1", {.agent = "b", .subnet = "100.64.14.0/24"}, true}};
   EXPECT_TRUE(track().empty());
-  for (const char* wrong : {"10.0.0.0/12", "10.87.0.0/16", "172.20.0.0/24", "240.0.0.0/8", "x"}) {
+  for (const char* wrong :
+       {"10.0.0.0/12", "10.87.0.0/16", "172.20.0.0/24", "240.0.0.0/8", "x", ""}) {
     EXPECT_FALSE(change_overlay(stored, wrong)) << wrong;
   }
   EXPECT_EQ(at("10.1.0.1").subnet, "100.64.1.0/24");

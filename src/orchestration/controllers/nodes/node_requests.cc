@@ -13,8 +13,7 @@ constexpr std::size_t eligible_nodes_max = 200;
 constexpr std::size_t operations_max = 1000;
 constexpr std::int64_t replace_after_s_min = 5;
 constexpr std::int64_t replace_after_s_max = std::int64_t{366} * 86'400;
-constexpr char not_managed[] =
-    "this needs a cluster of `synod join --first ADDRESS --secure` or `synod cluster secure`";
+constexpr char not_managed[] = "this needs a cluster of `synod join`";
 
 http::Response accepted(const json::Value& body = json::Value::object()) {
   return http::json_response(200, json::to_string(body));
@@ -113,7 +112,7 @@ http::Response change_settings(NodeRound& round, const json::Value& body) {
         return http::error_response(400, "the first node must have a coordinator");
       }
       records.is_managed = true;
-      // A coordinator of a converted cluster would otherwise be told to stop.
+      // Its coordinator would otherwise be told to stop.
       for (const Server& server : round.view.servers) {
         if (!server.host.empty()) {
           records.nodes.try_emplace(server.host);

@@ -83,7 +83,7 @@ ApiServer::ApiServer(ports::Lane& lane, ports::Network& network, const Options& 
               [this](const access::Person& person, rights::People::Bound bound) {
                 rights_.bind(person, std::move(bound));
               }),
-      secrets_(lane, doors_, change_rights_, read_secret, options.secret_keys, options.zk.digest),
+      secrets_(lane, doors_, change_rights_, read_secret, options.secret_keys),
       audit_(lane, http::named(options.audit, [this] { return address_of(identity_); })),
       router_(doors_.guard(), "master"),
       server_(lane, network, server_options(options, router_),
@@ -116,6 +116,9 @@ ApiServer::ApiServer(ports::Lane& lane, ports::Network& network, const Options& 
   rights_.give_users_of(options.task_users);
   rights_.asks_for_provider([this] { return people_.why_no_provider(); });
   rights_.also_asks([this] { return why_no_rights(); });
+  rights_.asks_before_off([read = read_secret](const std::function<void(Status)>& then) {
+    read(rights::nodes_record, [then](const auto& record) { then(rights::may_turn_off(record)); });
+  });
   rights_.links_by([this](const std::string& name, const std::string& token) {
     const std::string path = people_.once(name, token);
     return path.empty() ? path : http::scheme_of(options_.tls) + address_of(identity_) + path;

@@ -5,7 +5,6 @@ import time
 from machines.checks import demand, eventually
 from machines.clients import Client, ZooKeeper, fetch
 from machines.manual import advice, apps
-from machines.manual.securing import securing
 from machines.rig import at_once
 from machines.router import LAPTOP
 
@@ -16,7 +15,7 @@ def control_plane_is(rig, size):
 
 def add_nodes(rig, page):
     first, *others, laptop = at_once(rig.boot, (1, 2, 3, 4, 5, 6, LAPTOP))
-    rig.note_tokens(page.type(first, 'synod join --first 10.0.0.1 --secure'))
+    rig.note_tokens(page.type(first, 'synod join --first 10.0.0.1'))
     rig.log_in()
     before = set(page.type(laptop, 'synod node tokens').splitlines())
     rig.note_tokens(page.type(laptop, 'synod node token --control-plane'))
@@ -120,14 +119,17 @@ def a_secure_cluster(rig, page, check):
     zookeeper.client.stop()
 
 
-def without_tokens(rig, page, check):
+def an_agent_by_hand(rig, page, check):
     first, second, third, worker, lone = at_once(rig.boot, (1, 2, 3, 4, 5))
-    password = re.search(r'digest:super:(\S+)', page.type(first, 'synod join --first 10.0.0.1'))[1]
-    lone.shell(f'systemd-run --unit lone synod agent --ip={lone.address} --work_dir=/srv/agent '
-               f'--hostname={lone} --master=zk://10.0.0.1:2181/mesos')
-    for node in second, third:
-        page.type(node, 'synod join 10.0.0.1 --coordinator', PASSWORD=password)
-    page.type(worker, 'synod join 10.0.0.1')
+    rig.note_tokens(first.shell(f'synod join --first {first.address}'))
+    first.shell(f'synod tls init {lone},{lone.address} --dir /etc/synod/ca')
+    first.copy(f'/etc/synod/ca/{lone}.pem', lone, '/srv/own.pem')
+    lone.shell(f'systemd-run --unit lone synod agent --ip={lone.address} --work_dir=/srv/agent --tls=/srv/own.pem '
+               f'--hostname={lone} "--master=zk://10.0.0.1:2181/mesos?tls=/srv/own.pem"')
+    at_once(rig.join, (second, third))
+    rig.join(worker, 'worker')
+    for node in second, third, worker:
+        node.environment = [f'SYNOD_TOKEN={rig.tokens["admin"]}']
     eventually(lambda: lone.shell('grep -c ^server /srv/agent/coordinators | grep -x 3'))
     first.lose_power()
     lone.shell('systemctl restart lone')
@@ -138,4 +140,4 @@ def without_tokens(rig, page, check):
     check('an agent whose flags name only the lost node finds the others', second.shell, 'synod apply /srv/far.yaml')
 
 
-PARTS = a_secure_cluster, without_tokens, securing
+PARTS = a_secure_cluster, an_agent_by_hand

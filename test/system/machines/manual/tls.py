@@ -8,6 +8,7 @@ from machines.rig import at_once
 from machines.router import CLIENTS, LAPTOP
 
 DAY = 86400
+KEY = '/var/lib/synod/secrets.key'
 
 
 def create(rig, page):
@@ -31,14 +32,16 @@ def is_heard(rig, file, expected=True):
 
 
 def own_certificates(rig, page, check):
-    first, *others, laptop = at_once(rig.boot, (1, 2, 3, LAPTOP))
+    first, *_, laptop = at_once(rig.boot, (1, 2, 3, LAPTOP))
     create(rig, page)
     page.type(laptop, 'synod tls client alice')
+    ensemble.create(rig.nodes)
+    zk, key = 'zk://synod:swordfish@h1:2181,h2:2181,h3:2181/mesos', first.read(KEY)
     for node in rig.nodes:
-        node.shell(f'echo {page.command("SYNOD_TLS=/etc/synod/tls/h1.pem", h1=node)} >>/etc/synod/synod.conf')
-    join = re.search(r'synod join \S+ --coordinator --auth \S+', first.shell(f'synod join --first {first.address}'))[0]
-    for node in others:
-        node.shell(join)
+        node.write(KEY, key)
+        node.shell(f'printf "%s\\n" {page.command("SYNOD_TLS=/etc/synod/tls/h1.pem", h1=node)} SYNOD_ZK={zk} '
+                   f'SYNOD_IP={node.address} >>/etc/synod/synod.conf; systemctl enable --now synod.target')
+    eventually(lambda: laptop.shell('synod status --master h1 --tls tls/client.pem | grep "agents *3/3"'), 90)
     page.skip('synod master', 'the units start the servers')
     laptop.shell('cp tls/client.pem tls/authority.pem .')
     for line in ('synod ps', 'curl', 'synod tls ls', 'synod tls renew --dir', 'synod tls renew h1'):

@@ -1,3 +1,0 @@
-synod_folder(cli/secure LINKS synod_base synod_json synod_ports synod_machine synod_machine_crypto synod_http synod_zkclient
-  synod_coordinator_config synod_coordinator_zookeeper synod_server_config synod_server_session synod_server_node
-  synod_cli_client synod_cli_cluster synod_cli_nodes)
