@@ -253,9 +253,6 @@ synod_system_test(system_managed_ensembles 400 ${system}
 synod_system_test(system_managed_ensembles_slow 400 HUNT ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/managed_ensembles.py" --synod $<TARGET_FILE:synod>
   --slow --only a_hanging_member_is_killed,a_gone_machine_is_replaced_at_once)
-set(adopted "${CMAKE_CURRENT_SOURCE_DIR}/system/adopted.py" --synod $<TARGET_FILE:synod>)
-synod_system_test(system_adopted 400 ${system} ${adopted})
-synod_system_test(system_adopted_secure 400 HUNT ${system} ${adopted} --secure)
 synod_system_test(system_ensemble_recovery 300 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/ensemble_recovery.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_compose 400 ${system}

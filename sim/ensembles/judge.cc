@@ -13,27 +13,21 @@ const paxos::Core* core_in(const SimProcess& process) {
   return node == nullptr || node->engine() == nullptr ? nullptr : node->engine()->core();
 }
 
-// By its machine's name, "m2", or its directory, "/work/members/zk-1767225601000-101/zoo.cfg".
+// By its directory, "/work/members/zk-1767225601000-1/zoo.cfg".
 std::uint32_t server_number(const SimProcess& process) {
-  const std::string& path = process.argv.empty() ? process.machine().name() : process.argv.back();
-  return static_cast<std::uint32_t>(
-      std::stoul(path.substr(process.argv.empty() ? 1 : path.rfind('-') + 1)));
+  const std::string& path = process.argv.back();
+  return static_cast<std::uint32_t>(std::stoul(path.substr(path.rfind('-') + 1)));
 }
 
 }  // namespace
 
 bool Judge::look() {
-  std::vector<SimProcess*> servers = processes_(member_process);
-  std::vector<SimProcess*> holders = processes_("coordinator");
-  if (adopts_) {
-    servers.insert(servers.end(), holders.begin(), holders.end());
-    holders = servers;
-  }
+  const std::vector<SimProcess*> servers = processes_(member_process);
   for (const SimProcess* server : servers) {
     lived_[server_number(*server)] = world_.now();
   }
   const bool has_new_voters = read_voters(servers);
-  if (!read_record(holders) && !has_new_voters) {
+  if (!read_record(processes_("coordinator")) && !has_new_voters) {
     return false;
   }
   for (const auto& member : record_ ? record_->retired : decltype(record_->retired)()) {

@@ -24,9 +24,8 @@ class Judge {
  public:
   using Processes = std::function<std::vector<SimProcess*>(const std::string& name)>;
 
-  // `adopts`: the members belong to the coordinators' ensemble.
-  Judge(const World& world, Processes processes, bool adopts)
-      : world_(world), processes_(std::move(processes)), adopts_(adopts) {}
+  Judge(const World& world, Processes processes)
+      : world_(world), processes_(std::move(processes)) {}
 
   // At least every look_interval, and before each fault. True if the record or the voters changed.
   bool look();
@@ -46,7 +45,6 @@ class Judge {
 
   const World& world_;
   const Processes processes_;
-  bool adopts_;
   std::optional<services::ensembles::Ensemble> record_;
   std::int64_t record_zxid_ = 0;
   Instant record_at_;

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <map>
 
-#include "coordination/coordinator/zookeeper/authentication.h"
 #include "platform/json/value.h"
 #include "sim/ensembles/clients.h"
 #include "sim/ensembles/judge.h"
@@ -27,10 +26,9 @@ class EnsembleRun {
   EnsembleRun(const coordination::ScenarioOptions& options, services::ensembles::PlantedBug planted)
       : options_(options),
         world_(WorldOptions{.seed = options.seed, .trace = options.trace}),
-        adopts_(world_.prng().chance(1, 2)),
         room_(world_, options.planted, planted,
               [this](SimProcess& member) { judge_.on_terminated(member); }),
-        judge_(world_, std::bind_front(&Room::processes, &room_), adopts_) {}
+        judge_(world_, std::bind_front(&Room::processes, &room_)) {}
 
   Verdict run() {
     start_clients();
@@ -45,7 +43,6 @@ class EnsembleRun {
     verdict.digest = world_.digest();
     verdict.events = world_.events();
     verdict.simulated = world_.now() - Instant();
-    verdict.parameters = adopts_ ? "the cluster's state is adopted" : "a team's ensemble";
     verdict.summary = fmt::format("{} writes, {};", writer_->acknowledged(), judge_.summary());
     for (const auto& [kind, count] : counts_) {
       verdict.strikes += count;
@@ -83,10 +80,6 @@ class EnsembleRun {
 
   std::vector<ports::HostPort> servers() const {
     std::vector<ports::HostPort> all;
-    for (const ports::Address& one :
-         adopts_ ? room_.addresses(2181) : std::vector<ports::Address>()) {
-      all.push_back({one.host, one.port});
-    }
     if (const auto& record = judge_.record()) {
       for (const auto& member : record->members) {
         if (member.is_placed()) {
@@ -97,25 +90,11 @@ class EnsembleRun {
     return all;
   }
 
-  void create() {
-    if (!adopts_) {
-      return operator_->send("PUT", ensemble_route, ensemble_definition);
-    }
-    std::string coordinators;
-    for (std::size_t i = 0; i < control_machines; ++i) {
-      coordinators += fmt::format(R"({}{{"id":{},"address":"{}:2181"}})", i == 0 ? "" : ",", i + 1,
-                                  room_.machines()[i]->address());
-    }
-    operator_->send(
-        "POST", std::string(ensemble_route) + "?adopt=true",
-        fmt::format(R"({{"login":"{}","super_digest":"{}","coordinators":[{}],"definition":{}}})",
-                    coordinators_super, coordinator::digest_identity(coordinators_super),
-                    coordinators, ensemble_definition));
-  }
+  void create() { operator_->send("PUT", ensemble_route, ensemble_definition); }
 
   void change() {
     const auto& record = judge_.record();
-    const std::uint64_t kind = prng().below(adopts_ ? 7 : 5);
+    const std::uint64_t kind = prng().below(5);
     if (!record || record->removed || record->members.empty()) {
       create();
     } else if (kind < 3) {
@@ -124,11 +103,9 @@ class EnsembleRun {
       operator_->send(
           "PATCH", ensemble_route,
           fmt::format(R"({{"ensemble":{{"members":{}}}}})", record->spec.members == 3 ? 5 : 3));
-    } else if (kind == 4) {
+    } else {
       const auto& member = record->members[prng().below(record->members.size())];
       operator_->send("POST", "/synod/v1/leave", R"({"agent_id":")" + member.site.agent_id + "\"}");
-    } else {
-      operator_->send("POST", std::string(ensemble_route) + "?release=true");
     }
   }
 
@@ -265,7 +242,7 @@ class EnsembleRun {
     bool is_settled = false;
     for (bool is_asked = false; !is_settled && world_.now() < deadline;) {
       if (!is_asked) {
-        create();  // three members, and no release that waits for a lost coordinator
+        create();  // three members
         answer(deadline);
         is_asked = operator_->status() / 100 == 2;
       }
@@ -274,9 +251,7 @@ class EnsembleRun {
         operator_->send("GET", ensemble_route);
         now = answer(deadline);
       }
-      // A released one may wait for a lost agent's confirmation for ever.
-      is_settled = (now["deleting"].as_bool() && lost_ != nullptr) ||
-                   (is_asked && now["state"].as_string() == "Healthy" && has_three_members());
+      is_settled = is_asked && now["state"].as_string() == "Healthy" && has_three_members();
     }
     if (!is_settled) {
       return fmt::format("healing: it stays {}: {}", now["state"].as_string(),
@@ -302,7 +277,6 @@ class EnsembleRun {
 
   const coordination::ScenarioOptions& options_;
   World world_;
-  const bool adopts_;
   Room room_;
   Judge judge_;
   Writer* writer_ = nullptr;  // their processes own them

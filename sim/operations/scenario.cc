@@ -407,7 +407,7 @@ class Run {
   World world_;
   Cluster cluster_{world_, options_.planted};
   Checker checker_{world_, cluster_};
-  ensembles::Judge judge_{world_, std::bind_front(&Cluster::processes, &cluster_), false};
+  ensembles::Judge judge_{world_, std::bind_front(&Cluster::processes, &cluster_)};
   Volumes volumes_{
       world_,
       {std::bind_front(&Checker::find, &checker_), std::bind_front(&Checker::on_start, &checker_),

@@ -67,7 +67,7 @@ if(SYNOD_TESTS)
   synod_sim_test(planted.early_commit_not_read BOTH --planted --bug early_commit_not_read)
   # Authentication, authorization and revocation.
   synod_sim_test(auth BOTH --kind auth --seeds ${aimed})
-  # Managed ensembles, and the adoption of the cluster's state.
+  # Managed ensembles.
   synod_sim_test(ensembles BOTH --kind ensembles --seeds ${aimed})
   # Drains, removals, volume operations and restarts of ensembles, several at once.
   synod_sim_test(operations BOTH --kind operations --seeds ${aimed})
@@ -159,7 +159,7 @@ if(SYNOD_TESTS)
     synod_sim_test(placement_hunt BOTH HUNT --kind placement --seeds 100)
     foreach(bug revoked_token_stays_valid open_request_outlives_credential
         serves_before_rights_are_known restarts_without_gate
-        deletes_before_release member_answers_before_flush)
+        member_answers_before_flush)
       synod_sim_test(planted.${bug} BOTH HUNT --planted --bug ${bug})
     endforeach()
     # Six that break the first promises are looked for every time. The rarest shows in about one

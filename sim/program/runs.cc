@@ -154,7 +154,6 @@ constexpr NamedBug bug_table[] = {
     {{PlantedBug::action_before_store}, "action_before_store", "operations"},
     {{PlantedBug::deposed_leader_writes}, "deposed_leader_writes", "operations"},
     {{.ensemble_bug = EnsembleBug::restarts_without_gate}, "restarts_without_gate", "ensembles"},
-    {{.ensemble_bug = EnsembleBug::deletes_before_release}, "deletes_before_release", "ensembles"},
     {{PlantedBug::answer_before_flush}, "member_answers_before_flush", "ensembles"},
 };
 

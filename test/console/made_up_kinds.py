@@ -7,7 +7,7 @@ AGENT = '5f3a01c2-S1'
 MEMBERS = [{'id': i, 'agent': 'a1', 'agent_id': AGENT, 'address': f'10.0.0.{i}:31000', 'role': role, 'version': '0.6.0'}
            for i, role in ((1, 'leader'), (2, 'follower'), (3, 'down'))]
 ENSEMBLE = {'name': 'pay/zk', 'state': 'Degraded', 'message': 'member-3 is down', 'deleting': False, 'members': MEMBERS,
-            'connect': ','.join(str(member['address']) for member in MEMBERS), 'adoption': None,
+            'connect': ','.join(str(member['address']) for member in MEMBERS),
             'definition': {'ensemble': {'members': 3}, 'cpus': 0.1, 'mem': 256}}
 DATABASE = {'app': 'site/db', 'persistent': [], 'parameters': [{'key': 'volume', 'value': 'site_db:/data'}],
             'homes': [{'instance': 1, 'agent_id': AGENT, 'agent': 'a1', 'reservation': '', 'has_task': True}]}

@@ -91,8 +91,24 @@ def life(rig):
     print(f'{len(plain.acknowledged)} writes in plaintext, {len(writer.acknowledged)} by TLS')
 
 
+def an_adopted_ensemble_is_released_first(rig):
+    node, = boot_old(rig, [1])
+    node.shell('dpkg-deb -x synod_new.deb new; synod up --detach --dir /srv/up --agents 3')
+    node.shell('synod ensemble adopt core --dir /srv/up; synod zk create /kept --dir /srv/up', timeout=240)
+    node.shell('mkdir -p /var/lib/synod/agent/members; cp -r /srv/up/a1/members/* /var/lib/synod/agent/members')
+    is_refused(node, 'synod ensemble release')
+    node.shell('rm -r /var/lib/synod/agent/members; synod down --dir /srv/up')
+    node.shell('systemd-run -p KillMode=process --unit up /root/new/usr/bin/synod up --detach --dir /srv/up --agents 3')
+    eventually(lambda: node.shell('grep "synod ensemble release" /srv/up/logs/a1.log'))
+    node.shell('systemctl stop up')
+    node.shell('synod down --dir /srv/up; synod up --detach --dir /srv/up; synod ensemble release core --dir /srv/up; '
+               'synod down --dir /srv/up; dpkg --force-confold --install synod_new.deb', timeout=240)
+    node.shell('synod up --detach --dir /srv/up; synod zk stat /kept --dir /srv/up', timeout=240)
+
+
 def test(rig, check):
-    for name, part in (('a cluster is refused, secured, upgraded and recovered', life),):
+    for name, part in (('an adopted ensemble is released first', an_adopted_ensemble_is_released_first),
+                       ('a cluster is refused, secured, upgraded and recovered', life)):
         if not check.wrong:  # else its journals are kept
             rig.discard(*rig.machines.values())
             check(name, part, rig)

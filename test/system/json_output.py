@@ -44,7 +44,7 @@ ingress unassign a.example.com; ? ingress enable; ? ingress status; ? ingress di
 ? backups status; ? backups enable; ? backups now; ? backups disable; ? backups list /r; ? backups restore /r
 ? backups restore-cluster /r; ? backups verify; ? backups download /r db saved.tar
 ensemble create zk --members 1 --cpus 0.01 --mem 64 --disk 64; ensemble list; ensemble show zk; ensemble scale zk 1
-ensemble restart zk; ? ensemble release zk; ? ensemble adopt zk; ensemble delete --wipe zk
+ensemble restart zk; ensemble delete --wipe zk
 zk create /a 1; zk set /a 2; zk get /a; zk ls /; zk stat /a; zk quota /a --nodes 5; zk quota /a; zk config
 ? zk reconfig --remove 9; zk create /b 1; ? zk copy /b --to {zk}/a; zk rm /b
 zk share /a /pay; zk unshare /a /pay; quota /shop znodes=1MB; ? keys set /a 1; ? keys ls; ? keys get /a; ? keys rm /a

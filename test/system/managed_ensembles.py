@@ -141,8 +141,8 @@ class Ensembles:
         expect(f'TLS at the peer port beside {port}', 'Synod ensemble' in peer.stdout, True)
         expect('status', f'ensemble {NAME}: Healthy, 3/3 voters' in self.c.run('status').stdout, True)
         expect('explain', json.loads(self.c.run('explain', NAME, '-o', 'json').stdout)['name'], NAME)
-        out = self.c.run('ensemble', 'adopt', 'core', '--auth', 'digest:super:x', check=False)
-        expect(f'adopting one coordinator: {out.stderr}', (out.returncode, 'standalone' in out.stderr), (1, True))
+        out = self.c.run('ensemble', 'adopt', 'core', check=False)
+        expect(f'adopt: {out.stderr}', (out.returncode, 'adoption was removed' in out.stderr), (2, True))
         self.apply()
         expect('the plan of the same', self.c.run('plan', self.file, check=False).returncode, 0)
 

@@ -566,8 +566,6 @@ groups:
       forget: boolean Only drop the record that the group's Compose project has the volume on that agent.
       piece: integer The number of this piece, from 0.
       restart: boolean `true` restarts the members.
-      adopt: boolean `true` moves the cluster's state onto the ensemble, and creates that if need be.
-      release: boolean `true` moves the cluster's state back to the coordinators, and deletes the ensemble.
       wipe: boolean `true` confirms that the ensemble's data is deleted.
       force: boolean For an ensemble that is being deleted, `true` stops waiting for its agents.
     routes:
@@ -582,9 +580,8 @@ groups:
       PATCH /synod/v1/ensembles/{id}: {at: {scheduler: change}, does: Change some of its fields, body: json}
       POST /synod/v1/ensembles/{id}:
         at: {scheduler: change}
-        does: Restart its members, adopt it or release it
-        query: [restart, adopt, release]
-        note: 'Adopting, and every change of an adopted ensemble, needs `own` on `/`. `synod ensemble adopt` prepares the coordinators, and sends `login`, `super_digest`, `coordinators` and `definition` as JSON.'
+        does: Restart its members
+        query: [restart]
       DELETE /synod/v1/ensembles/{id}: {at: {scheduler: change}, does: Delete an ensemble, query: [wipe, force]}
       GET /synod/v1/stored-volumes:
         {at: {scheduler: read}, does: List volumes with their owners, query: [app, sizes, targets, around]}

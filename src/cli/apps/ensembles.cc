@@ -34,7 +34,6 @@ struct EnsembleFlags {
   std::string disk;
   std::string replace_after;
   std::vector<std::string> constraints;
-  std::string auth;
   bool has_members = false;  // the flag was given
   bool wipe = false;
   bool force = false;
@@ -51,7 +50,7 @@ std::string voters_of(const Json& ensemble) {
 
 // Empty while it has a quorum.
 std::string recovery_advice(const Json& ensemble) {
-  if (ensemble["state"].as_string() != "Failed" || !ensemble["adoption"].is_null()) {
+  if (ensemble["state"].as_string() != "Failed") {
     return "";
   }
   const auto& members = ensemble["members"].items();
@@ -151,42 +150,6 @@ class EnsembleCommand {
       stdio::println(" {} has one member, so it stops for a moment", name_);
     }
     return wait_until_healthy();
-  }
-
-  int adopt(const Json& definition, const std::string& auth, const PrepareAdoption& prepare) {
-    const Json before = call("GET").value_or({});
-    const std::int64_t members = definition["ensemble"]["members"].as_int(
-        before["definition"]["ensemble"]["members"].as_int(3));
-    if (const Status fits = check_agents(members); !fits) {
-      return fail(command_, fits.error(), more_agents_advice());
-    }
-    auto body = prepare(session_, target_, auth);
-    const auto sent =
-        body ? call("POST", body->set("definition", definition), "?adopt=true") : body;
-    return sent ? wait_until_healthy() : fail(command_, sent.error());
-  }
-
-  int release(bool force) {
-    // An earlier release may have got as far as the deletion.
-    if (call("GET").value_or({})["deleting"].as_bool()) {
-      return wait_until_deleted(force);
-    }
-    if (const auto sent = call("POST", {}, "?release=true"); !sent) {
-      return fail(command_, sent.error());
-    }
-    Waiting waiting(session_, limit_);
-    do {
-      const auto ensemble = call("GET");
-      if (ensemble ? (*ensemble)["adoption"].is_null()
-                   : ensemble.error().code == ErrorCode::not_found) {
-        stdio::println(" the coordinators hold the cluster's state");
-        return wait_until_deleted(force);
-      }
-      const std::string why =
-          ensemble ? std::string((*ensemble)["message"].as_string()) : ensemble.error().message;
-      waiting.tell(name_, why, why);
-    } while (waiting.goes_on());
-    return stopped_waiting(waiting);
   }
 
   int remove(const EnsembleFlags& flags) {
@@ -321,13 +284,6 @@ class EnsembleCommand {
     if (const std::string advice = recovery_advice(ensemble); !advice.empty()) {
       stdio::println(" {}", advice);
     }
-    if (ensemble["adoption"]["phase"].as_string() == "adopted") {
-      stdio::println(" it holds the cluster's state");
-    }
-    for (const Json& one : ensemble["adoption"]["coordinators"].items()) {
-      stdio::println(" coordinator {} at {}: {}", one["id"].as_int(), one["address"].as_string(),
-                     one["role"].as_string());
-    }
   }
 
   Session& session_;
@@ -372,14 +328,12 @@ Result<Json> ensemble_from_flags(const EnsembleFlags& flags) {
   return definition;
 }
 
-int run_ensemble_verb(EnsembleCommand& command, const EnsembleFlags& flags,
-                      const PrepareAdoption& prepare) {
+int run_ensemble_verb(EnsembleCommand& command, const EnsembleFlags& flags) {
   const std::string& verb = flags.words.front();
-  if (verb == "create" || verb == "adopt") {
+  if (verb == "create") {
     const auto definition = ensemble_from_flags(flags);
-    return !definition       ? fail("ensemble", definition.error())
-           : verb == "adopt" ? command.adopt(*definition, flags.auth, prepare)
-                             : command.change("PUT", *definition, "", true);
+    return definition ? command.change("PUT", *definition, "", true)
+                      : fail("ensemble", definition.error());
   }
   if (verb == "scale") {
     const Json count = json::parse(flags.words[2]).value_or(Json(flags.words[2]));
@@ -388,7 +342,6 @@ int run_ensemble_verb(EnsembleCommand& command, const EnsembleFlags& flags,
   }
   return verb == "list"      ? command.list()
          : verb == "show"    ? command.show()
-         : verb == "release" ? command.release(flags.force)
          : verb == "restart" ? command.change("POST", {}, "?restart=true")
                              : command.remove(flags);
 }
@@ -447,43 +400,21 @@ bool needs_attention(const Json& ensemble) {
   return state != "Healthy" && state != "Progressing";
 }
 
-std::string observers_trouble(const Json& ensemble) {
-  std::vector<std::string> down;
-  for (const Json& one : ensemble["adoption"]["coordinators"].items()) {
-    if (one["role"].as_string() == "down") {
-      down.push_back(fmt::format("{} at {}", one["id"].as_int(), one["address"].as_string()));
-    }
-  }
-  // A new leader that has asked nobody yet knows of no voter either.
-  if (down.empty() || voters_of(ensemble).starts_with("0/")) {
-    return "";
-  }
-  return fmt::format("coordinator{} {} {} not respond", down.size() == 1 ? "" : "s",
-                     fmt::join(down, ", "), down.size() == 1 ? "does" : "do");
-}
-
 std::string ensemble_lines(const Json& ensembles) {
   constexpr std::size_t listed_max = 5;
   std::vector<const Json*> listed;
   for (const Json& one : ensembles.items()) {
     listed.push_back(&one);
   }
-  std::ranges::stable_sort(listed, {}, [](const Json* one) {
-    return std::pair((*one)["adoption"].is_null(), !needs_attention(*one));
-  });
+  std::ranges::stable_sort(listed, {}, [](const Json* one) { return !needs_attention(*one); });
   std::string lines;
   for (const Json* one : std::span(listed).first(std::min(listed.size(), listed_max))) {
     const std::string_view state = (*one)["state"].as_string();
     const std::string advice = recovery_advice(*one);
     lines += fmt::format(
-        " ensemble {}{}: {}, {} voters{}{}\n", (*one)["name"].as_string(),
-        (*one)["adoption"]["phase"].as_string() == "adopted" ? " (the cluster's state)" : "", state,
-        voters_of(*one),
+        " ensemble {}: {}, {} voters{}{}\n", (*one)["name"].as_string(), state, voters_of(*one),
         state == "Healthy" ? "" : fmt::format(": {}", (*one)["message"].as_string()),
         advice.empty() ? "" : "; " + advice);
-    if (const std::string trouble = observers_trouble(*one); !trouble.empty()) {
-      lines += "          " + trouble + "\n";
-    }
   }
   return listed.size() <= listed_max
              ? lines
@@ -498,31 +429,27 @@ std::optional<int> explain_ensemble(Session& session, const Target& target, cons
                                                           : std::nullopt;
 }
 
-int run_ensemble_command(const std::vector<std::string>& arguments,
-                         const PrepareAdoption& prepare) {
+int ensemble_main(const std::vector<std::string>& arguments) {
   EnsembleFlags options;
   Flags flags("ensemble");
   add_target_flags(flags, &options.target);
-  flags.number("members", &options.members, "create, adopt: 1, 3, 5, 7 or 9");
-  flags.text("cpus=NUMBER", &options.cpus, "create, adopt: CPUs of each member; 0.1 by default");
-  flags.text("mem=SIZE", &options.mem, "create, adopt: memory of each member; 256 MiB by default");
-  flags.text("disk=SIZE", &options.disk,
-             "create, adopt: disk space of each member; 1 GiB by default");
+  flags.number("members", &options.members, "create: 1, 3, 5, 7 or 9");
+  flags.text("cpus=NUMBER", &options.cpus, "create: CPUs of each member; 0.1 by default");
+  flags.text("mem=SIZE", &options.mem, "create: memory of each member; 256 MiB by default");
+  flags.text("disk=SIZE", &options.disk, "create: disk space of each member; 1 GiB by default");
   flags.text("replace-after=DURATION", &options.replace_after,
-             "create, adopt: replace a member that does not respond for this long; 10m by default");
+             "create: replace a member that does not respond for this long; 10m by default");
   flags.list("constraint=FIELD:OPERATOR:VALUE", &options.constraints,
-             "create, adopt: which agents may get a member, such as rack:IS:r1");
-  flags.text("auth=CREDENTIALS", &options.auth,
-             "adopt: digest:super:PASSWORD, if this machine does not keep it");
+             "create: which agents may get a member, such as rack:IS:r1");
   flags.toggle("wipe", &options.wipe, "delete: also delete its data");
-  flags.toggle("force", &options.force, "delete, release: stop waiting for agents that are gone");
+  flags.toggle("force", &options.force, "delete: stop waiting for agents that are gone");
   add_timeout_flag(flags, &options.limit);
   flags.rest("VERB", &options.words, "");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
   options.has_members = flags.given().contains("members");
-  if (options.words.front() == "delete" || options.words.front() == "release") {
+  if (options.words.front() == "delete") {
     summarize_as(options.target.output);
   }
   Session session;
@@ -536,7 +463,7 @@ int run_ensemble_command(const std::vector<std::string>& arguments,
   EnsembleCommand command(session, *target, "ensemble",
                           options.words.size() > 1 ? plain_name(options.words[1]) : "",
                           options.target.output == "json", options.limit);
-  return run_ensemble_verb(command, options, prepare);
+  return run_ensemble_verb(command, options);
 }
 
 }  // namespace synod::cli

@@ -1,7 +1,6 @@
 // Managed ensembles: `synod ensemble`, and what other commands say of them.
 #pragma once
 
-#include <functional>
 #include <optional>
 
 #include "cli/apps/change.h"
@@ -20,19 +19,12 @@ Result<json::Value> plan_ensemble(Session& session, const Target& target, const 
 
 // As /synod/v1/ensembles lists them; none where the scheduler knows no such thing.
 json::Value all_ensembles(Session& session, const Target& target);
-// For `synod status`: the cluster's own and those in trouble first.
+// For `synod status`: those in trouble first.
 std::string ensemble_lines(const json::Value& ensembles);
 bool needs_attention(const json::Value& ensemble);
-// "coordinator 1 at HOST:PORT does not respond", of the observers of an adopted ensemble; or empty.
-std::string observers_trouble(const json::Value& ensemble);
 // The exit code; nullopt if there is no ensemble of that name.
 std::optional<int> explain_ensemble(Session& session, const Target& target, const std::string& name,
                                     bool as_json);
-
-// Checks the coordinators, and returns the credentials for the scheduler. `auth`: of --auth.
-using PrepareAdoption =
-    std::function<Result<json::Value>(Session&, const Target&, const std::string& auth)>;
-int run_ensemble_command(const std::vector<std::string>& arguments, const PrepareAdoption& prepare);
 
 // The halves of apply_ensemble() around its request, which a stored apply makes.
 int check_room_for_ensemble(Session& session, const Target& target, const Spec& spec);

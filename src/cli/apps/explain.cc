@@ -124,12 +124,6 @@ Json cluster_health(const ClusterView& view, const AppsHealth& apps) {
   if (health["ok"].as_bool() && std::ranges::any_of(apps.ensembles.items(), needs_attention)) {
     health.set("ok", false).set("text", "Attention: not all ensembles are healthy");
   }
-  for (const Json& ensemble : apps.ensembles.items()) {
-    if (const std::string trouble = observers_trouble(ensemble);
-        health["ok"].as_bool() && !trouble.empty()) {
-      health.set("ok", false).set("text", "Attention: " + trouble);
-    }
-  }
   if (health["ok"].as_bool() && !apps.ok) {
     health.set("ok", false).set("text", "Attention: not all apps are healthy");
   }

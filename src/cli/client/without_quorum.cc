@@ -42,11 +42,6 @@ Standing standing_of(const WordQuestion* question) {
                                                                         : Standing::does_not_serve;
 }
 
-bool answers_without_vote(const std::unique_ptr<WordQuestion>& question) {
-  return standing_of(question.get()) != Standing::silent &&
-         lines_of_mntr(**question->answer())["zk_synod_votes"] == "0";
-}
-
 // Slow disks make elections slow. Empty if no server reports one.
 std::string slow_flushes(const std::vector<std::unique_ptr<WordQuestion>>& questions) {
   constexpr std::int64_t slow_ms = 100;
@@ -138,11 +133,7 @@ std::optional<std::string> quorum_trouble(Session& session, const Target& target
   if (2 * responding <= all) {
     return count + ", which is not a quorum";
   }
-  const bool none_votes = static_cast<std::size_t>(
-                              std::ranges::count_if(questions, answers_without_vote)) == responding;
-  return count + (none_votes ? ", but none votes. In an adopted cluster, that means that the "
-                               "ensemble's members have no quorum"
-                             : ", but they have not formed a quorum" + slow_flushes(questions));
+  return count + ", but they have not formed a quorum" + slow_flushes(questions);
 }
 
 std::string tasks_of_agents(Session& session, const Target& target) {

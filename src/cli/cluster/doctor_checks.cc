@@ -108,7 +108,6 @@ class Checklist {
                : "start a coordinator and a master on three machines: see docs/install.md";
   }
 
-  // Voters can outlive the machines that have a master, as those of an adopted ensemble do.
   void check_masters() {
     std::set<std::string> hosts;
     for (const json::Value& one : facts_.view["masters"].items()) {
@@ -196,10 +195,6 @@ class Checklist {
       if (needs_attention(ensemble)) {
         add("health", fmt::format("ensemble {}: {}", name, ensemble["message"].as_string()),
             "synod ensemble show " + name);
-      }
-      if (const std::string trouble = observers_trouble(ensemble); !trouble.empty()) {
-        add("health", trouble,
-            "start it, or remove it: synod zk reconfig --remove N --auth digest:super:PASSWORD");
       }
     }
     pass_unless_found("health", "all servers and apps are healthy");
@@ -501,7 +496,7 @@ class Checklist {
         const json::Value* ensemble = ensemble_of_task(task["name"].as_string());
         if (ensemble == nullptr) {
           tasks.emplace_back(task["name"].as_string());
-        } else if ((*ensemble)["adoption"].is_null()) {  // else they are servers of the cluster
+        } else {
           ensembles.emplace((*ensemble)["name"].as_string());
         }
       }

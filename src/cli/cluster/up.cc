@@ -16,7 +16,6 @@
 #include <fmt/format.h>
 
 #include "cli/client/local_users.h"
-#include "cli/cluster/adopt.h"
 #include "cli/cluster/secure.h"
 #include "platform/http/members.h"
 #include "platform/ports/entropy.h"
@@ -262,7 +261,6 @@ Status write_files(Session& session, const UpOptions& options, UpPlan plan) {
   ports::Disk& disk = session.machine().disk();
   SYNOD_TRY(replace_gone_agents(disk, options));
   SYNOD_TRY(make_closed_directories(disk, plan.directory, plan.processes));
-  SYNOD_TRY(add_super_user(session.lane().entropy(), &plan));
   for (const auto& [path, content] : plan.files) {
     SYNOD_TRY(ports::write_file_atomically(disk, path, content));
   }
@@ -283,10 +281,7 @@ std::int64_t connected_agents(const ClusterView& view) {
 
 // What is still missing, in words; empty when the cluster is ready.
 std::string missing(ports::Disk& disk, const ClusterView& view, const UpOptions& options) {
-  // An adopted ensemble may have fewer voters than there are coordinators.
-  const std::int64_t voters =
-      std::min<std::int64_t>(options.coordinators, std::max<std::int64_t>(view.coordinators(), 3));
-  if (options.zk.empty() && view.coordinators_alive() < voters) {
+  if (options.zk.empty() && view.coordinators_alive() < options.coordinators) {
     return fmt::format("{} of {} coordinators", view.coordinators_alive(), options.coordinators);
   }
   if (options.masters == 0) {
@@ -592,9 +587,6 @@ int start_cluster(const std::vector<std::string>& arguments, UpWorkload& workloa
   }
   if (const Status prepared = workload.prepare(session, flags, !earlier, &up.options); !prepared) {
     return fail("up", prepared.error());
-  }
-  if (const Status kept = keep_adopted_layout(disk, earlier, &up.options); !kept) {
-    return fail("up", kept.error());
   }
   keep_earlier_agents(earlier, flags, &up.options);
   up.options.own_addresses = has_own_addresses(earlier, up.options.base_port);

@@ -60,7 +60,7 @@ Result<json::Value> team_ensembles(Session& session, const Target& target) {
   SYNOD_TRY_ASSIGN(const json::Value listed, read_from_scheduler(session, target, ensembles_route));
   json::Value all = json::Value::object();
   for (const json::Value& one : listed["ensembles"].items()) {
-    if (one["adoption"].is_null() && !one["deleting"].as_bool()) {
+    if (!one["deleting"].as_bool()) {
       all.set(one["name"].as_string(), one);
     }
   }

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "cli/cluster/adopt.h"
 #include "cli/nodes/drain.h"
+#include "cli/nodes/join.h"
 #include "coordination/coordinator/zookeeper/authentication.h"
 #include "orchestration/controllers/nodes/join_token.h"
 #include "platform/http/printable.h"
@@ -15,6 +15,7 @@
 #include "server/calls/services_client.h"
 #include "server/config/commands.h"
 #include "server/config/escaped_output.h"
+#include "server/config/secret_file.h"
 #include "server/config/typed.h"
 #include "server/processes/join_plan.h"
 #include "server/session/cluster_view.h"
@@ -52,7 +53,18 @@ Result<json::Value> removal_of(const ClusterView& view, const std::string& which
   return body;
 }
 
-// Only the super user can let the masters of an older cluster change the ensemble, once.
+// "super:PASSWORD", from `auth` or from this machine's files.
+Result<std::string> super_login(const Target& target, const std::string& auth) {
+  SYNOD_TRY_ASSIGN(const std::string given, super_of(auth));
+  std::string super = given.empty() ? read_secret(NodePaths(target.directory).super) : given;
+  if (super.empty()) {
+    return Error{ErrorCode::permission_denied,
+                 "this needs the coordinators' super user: pass --auth digest:super:PASSWORD"};
+  }
+  return super;
+}
+
+// Only the super user can let masters that were started by hand change the ensemble, once.
 Status let_masters_reconfigure(Session& session, const Target& target, const ClusterView& view,
                                const std::string& host, const std::string& auth) {
   const bool is_listed = std::ranges::any_of(

@@ -107,9 +107,9 @@ void Node::perform(const core::Effect& effect) {
                            : note->level == core::NoteLevel::warning ? LogLevel::warning
                                                                      : LogLevel::error;
     ports_.lane.log().write(level, "agent", note->text);
-  } else if (const auto* exit = std::get_if<core::Exit>(&effect)) {
+  } else if (std::holds_alternative<core::Exit>(effect)) {
     if (members_ != nullptr) {
-      members_->stop(exit->machine_stops);
+      members_->stop();
     }
     ports_.lane.after(end_patience, scope_.wrap([this] { end({}); }));
   }
@@ -164,8 +164,7 @@ void Node::perform_master(const core::ToMaster& effect) {
 
 void Node::keep_members() {
   MembersOptions options{
-      options_.work_dir + "/members", options_.program, boot_id_, {}, options_.tls,
-      launcher_->options().cgroups};
+      options_.work_dir + "/members", options_.program, boot_id_, {}, launcher_->options().cgroups};
   // By which `synod down` finds what is left of a local cluster.
   if (const auto cluster = options_.executor_environment.find("SYNOD_CLUSTER");
       cluster != options_.executor_environment.end()) {

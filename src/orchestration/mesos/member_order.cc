@@ -25,9 +25,6 @@ std::string to_text(const MemberOrder& order) {
                                               {"peer_pem", order.peer_pem},
                                               {"founds", order.founds},
                                               {"has_peers", order.has_peers},
-                                              {"holds_cluster", order.holds_cluster},
-                                              {"user", order.user},
-                                              {"uses_node_tls", order.uses_node_tls},
                                               {"cpus_milli", order.cpus_milli},
                                               {"mem_max_milli", order.mem_max_milli},
                                               {"restart", order.restart}}));
@@ -55,9 +52,6 @@ std::optional<MemberOrder> member_order_from(std::string_view text) {
   order.peer_pem = std::string(json["peer_pem"].as_string());
   order.founds = json["founds"].as_bool();
   order.has_peers = json["has_peers"].as_bool();
-  order.holds_cluster = json["holds_cluster"].as_bool();
-  order.user = std::string(json["user"].as_string());
-  order.uses_node_tls = json["uses_node_tls"].as_bool();
   order.cpus_milli = json["cpus_milli"].as_int();
   order.mem_max_milli = json["mem_max_milli"].as_int();
   order.restart = json["restart"].as_int();

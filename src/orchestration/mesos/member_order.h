@@ -26,11 +26,7 @@ struct MemberOrder {
   // It may begin a history of its own. Otherwise, without data, it needs others to learn from.
   bool founds = false;
   bool has_peers = false;
-  std::int64_t restart = 0;  // a process that was started with another value is restarted
-  // It holds the cluster's own state: it runs as `user`, and whatever becomes of its agent.
-  bool holds_cluster = false;
-  std::string user;
-  bool uses_node_tls = false;      // the agent's certificate, for peers and clients
+  std::int64_t restart = 0;        // a process that was started with another value is restarted
   std::int64_t cpus_milli = 0;     // its weight
   std::int64_t mem_max_milli = 0;  // 0: it gets no cgroup
 

@@ -183,11 +183,7 @@ EnsembleController::Callbacks Node::ensemble_callbacks() {
           [this](const std::string& agent, const std::string& data) {
             link_->order_member(agent, data);
           },
-          options_.digest_of,
-          {options_.zk, [this]() -> zkclient::Client& { return election_->client(); }},
-          options_.own_user,
-          [this] { return doors_.are_on(); },
-          options_.planted_ensemble_bug};
+          options_.digest_of, options_.planted_ensemble_bug};
 }
 
 certificates::Controller::Sources Node::certificate_sources() {

@@ -88,7 +88,6 @@ struct NodeOptions {
   std::function<std::string(const std::string&)> digest_of = [](const std::string&) { return ""; };
   MakePeerPem make_peer_pem;
   certificates::Tools* certificate_tools = nullptr;  // borrowed
-  std::string own_user;  // also of the members that hold the cluster's state
   ensembles::PlantedBug planted_ensemble_bug = ensembles::PlantedBug::none;
   // Where these are tried; none: its own.
   ports::Lane* passwords = nullptr;

@@ -73,52 +73,6 @@ Result<std::string> Ensemble::read(const std::string& path) {
   return std::move(node.data);
 }
 
-Result<std::vector<std::string>> Ensemble::children(const std::string& path) {
-  const auto answer = ask<zkclient::Children>(
-      [&](auto done) { connection_.client().get_children(path, nullptr, std::move(done)); });
-  SYNOD_TRY_ASSIGN(zkclient::Children found, result_of(*answer));
-  return std::move(found.names);
-}
-
-Status Ensemble::sync() {
-  const auto answer =
-      ask<void>([&](auto done) { connection_.client().sync("/", std::move(done)); });
-  return answer->has_value() && (*answer)->has_value()
-             ? Status()
-             : Error{ErrorCode::timed_out, "the coordinator does not respond"};
-}
-
-Status Ensemble::write(const std::vector<zkwire::MultiPart>& parts) {
-  const auto answer = ask<std::vector<zkwire::MultiResult>>(
-      [&](auto done) { connection_.client().multi(parts, std::move(done)); });
-  SYNOD_TRY(result_of(*answer));
-  return {};
-}
-
-Result<bool> Ensemble::change(const std::string& joining, const std::string& leaving,
-                              std::int64_t version) {
-  const auto answer = ask<zkclient::Data>([&](auto done) {
-    connection_.client().reconfig(joining, leaving, "", version, std::move(done));
-  });
-  if (!answer->has_value()) {
-    return false;
-  }
-  if ((*answer)->has_value()) {
-    return true;
-  }
-  switch ((*answer)->error().code) {
-    case zkwire::Code::new_config_no_quorum:  // it has not caught up yet
-    case zkwire::Code::unimplemented:         // a server has not yet told of which release it is
-    case zkwire::Code::reconfig_in_progress:
-    case zkwire::Code::bad_version:
-    case zkwire::Code::connection_loss: return false;
-    case zkwire::Code::no_auth: return no_right();
-    case zkwire::Code::reconfig_disabled:
-      return Error{ErrorCode::internal, "the servers' zoo.cfg does not set reconfigEnabled=true"};
-    default: return Error{ErrorCode::internal, zkclient::to_string((*answer)->error())};
-  }
-}
-
 Status Ensemble::check_right() {
   constexpr std::int32_t no_version = 1 << 30;
   const auto answer = ask<zkwire::Stat>([&](auto done) {
@@ -127,18 +81,6 @@ Status Ensemble::check_right() {
   const bool refused = answer->has_value() && !(*answer)->has_value() &&
                        (*answer)->error().code == zkwire::Code::no_auth;
   return refused ? Status(no_right()) : Status();
-}
-
-Status Ensemble::check_reconfig_enabled() {
-  const auto answer = ask<zkclient::Data>(
-      [&](auto done) { connection_.client().reconfig("", "0", "", INT64_MAX, std::move(done)); });
-  if (!answer->has_value() || (*answer)->has_value()) {
-    return Error{ErrorCode::timed_out, "the coordinator does not respond"};
-  }
-  return (*answer)->error().code == zkwire::Code::reconfig_disabled
-             ? Error{ErrorCode::unsupported,
-                     "the servers' zoo.cfg does not set reconfigEnabled=true"}
-             : Status();
 }
 
 Status Ensemble::allow_changes_by(const std::string& identity) {

@@ -1,5 +1,4 @@
-// The ensemble as `synod join` and `synod leave` speak to it: who belongs to it, and changes of
-// that.
+// The coordinators, as commands ask who belongs to them and let the masters change that.
 //
 // Threads  The main thread only: calls block, as all of Session does.
 #pragma once
@@ -8,7 +7,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "server/calls/zk_connection.h"
 #include "server/session/session.h"
@@ -24,20 +22,11 @@ class Ensemble {
   void leave() { connection_.leave(); }
 
   Result<std::string> read(const std::string& path);
-  Result<std::vector<std::string>> children(const std::string& path);
-  // Takes in a server, by its line, or lets one go, by its number. False asks for another try.
-  // With a `version`, only if that is still the version of /zookeeper/config.
-  Result<bool> change(const std::string& joining, const std::string& leaving,
-                      std::int64_t version = -1);
   // Whether we may change the members. The ensemble judges that last, when a new one has caught up;
   // so it is asked for something that needs as much, and that the version forbids to all.
   Status check_right();
-  // By a request that no version fits.
-  Status check_reconfig_enabled();
   // Lets this digest identity change the members, too.
   Status allow_changes_by(const std::string& identity);
-  Status sync();
-  Status write(const std::vector<zkwire::MultiPart>& parts);
 
  private:
   template <typename T>

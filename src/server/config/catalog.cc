@@ -387,10 +387,6 @@ constexpr VerbInfo verbs_of_ensemble[] = {
     {"scale", "NAME N", "change the number of members", "synod ensemble scale shop/zk 5"},
     {"restart", "NAME", "restart its members one at a time, with the installed release",
      "synod ensemble restart shop/zk"},
-    {"adopt", "NAME", "move the cluster's own state onto a new or empty ensemble",
-     "synod ensemble adopt core"},
-    {"release", "NAME", "move it back to the coordinators, and delete the ensemble",
-     "synod ensemble release core"},
     {"delete rm remove", "NAME", "delete an ensemble", "synod ensemble delete --wipe shop/zk"},
 };
 

@@ -28,6 +28,13 @@ UsageError no_such_verb(const CommandInfo& command, const std::vector<std::strin
         "one with release 0.8.0, before you upgrade it",
         advice};
   }
+  if (first_name(command.names) == "ensemble" &&
+      (words.front() == "adopt" || words.front() == "release")) {
+    return {
+        "adoption was removed, since a joined cluster replaces its coordinators itself. "
+        "Release an adopted ensemble with Synod 0.8.0, before you upgrade",
+        advice};
+  }
   const auto suggestion = nearest(words.front(), names);
   return {"unknown verb \"" + words.front() + "\"" +
               (suggestion ? "; did you mean \"" + *suggestion + "\"?" : ""),

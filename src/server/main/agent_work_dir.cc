@@ -7,6 +7,7 @@
 #include "orchestration/agent/model/options.h"
 #include "orchestration/containerizer/paths.h"
 #include "platform/access/digest.h"
+#include "platform/json/value.h"
 #include "platform/machine/disk.h"
 #include "platform/machine/posix/untrusted_paths.h"
 #include "server/main/container_range.h"
@@ -65,9 +66,29 @@ Result<bool> decide_flag(ports::Disk& disk, const std::string& work_dir, const s
   return wanted == "on";
 }
 
+// This release would not start such a member, and the cluster would lose its quorum.
+Status check_no_adopted_member(ports::Disk& disk, const std::string& work_dir) {
+  constexpr std::size_t file_size_max = 1 << 16;
+  const std::string members = work_dir + "/members/";
+  for (const std::string& key : disk.list(members).value_or({})) {
+    const std::string member = members + key;
+    const Bytes text = ports::read_file(disk, member + "/member.json", file_size_max).value_or("");
+    const json::Value stored = json::parse(text).value_or({});
+    const json::Value order = json::parse(stored["order"].as_string()).value_or({});
+    if (order["holds_cluster"].as_bool() && !key.ends_with(".removed")) {
+      return Error{ErrorCode::unsupported,
+                   member +
+                       " holds the cluster's state, and adoption was removed. With Synod 0.8.0, "
+                       "first run: synod ensemble release NAME"};
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 Status prepare_work_dir(ports::Disk& disk, const RememberedFlags& flags, agent::Options* options) {
+  SYNOD_TRY(check_no_adopted_member(disk, options->work_dir));
   // The cache is emptied at each start, and a directory of the operator's may hold other files.
   std::string& cache = options->fetcher_cache_directory;
   cache = cache.empty()

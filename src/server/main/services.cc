@@ -1,5 +1,4 @@
 // `synod services`: the built-in service scheduler.
-#include <pwd.h>
 #include <unistd.h>
 
 #include <cstdio>
@@ -166,8 +165,6 @@ int serve(services::NodeOptions options, const SchedulerPaths& paths, std::uint1
 void add_machine_functions(services::NodeOptions* options) {
   options->read_zone = read_zone;
   options->make_peer_pem = make_peer_pem;
-  const passwd* self = ::getpwuid(::geteuid());  // NOLINT(concurrency-mt-unsafe): one thread yet
-  options->own_user = self == nullptr ? "" : self->pw_name;
   options->digest_of = [](const std::string& login) { return coordinator::digest_identity(login); };
 }
 

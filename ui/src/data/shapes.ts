@@ -290,7 +290,6 @@ export interface Ensemble {
   message: string;
   connect: string;
   members: Member[];
-  adoption?: { phase: string } | null;
   deleting: boolean;
   definition: { ensemble: { members: number }; cpus: number; mem: number };
 }

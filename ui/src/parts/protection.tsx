@@ -11,7 +11,7 @@ export function Protection({ name, text }: { name: string; text: string }) {
   const asked = useAsked<Backups>('/synod/v1/backups', 0, 60000);
   const backup = asked.value?.apps?.find((one) => one.id === `/${name}`);
   const at = backup?.last_backup_at_ms;
-  // Only a cluster of `join --secure` has that route. A standby master relays it, and redirects unknown ones.
+  // Only a cluster of `synod join` has that route. A standby master relays it, and redirects unknown ones.
   const isKnown = asked.value !== null || asked.status === 404 || asked.status === 307;
   return (
     <Fragment>

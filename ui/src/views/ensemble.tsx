@@ -21,7 +21,7 @@ const scaling = (ensemble: Ensemble): Question => ({
       name: 'members',
       label: 'Members',
       kind: 'number',
-      min: ensemble.adoption ? 3 : 1,
+      min: 1,
       step: 2,
       value: String(ensemble.definition.ensemble.members),
     },
@@ -59,8 +59,8 @@ function Actions({ ensemble }: { ensemble: Ensemble }) {
   const action = (label: string, text: string, question: (of: Ensemble) => Question) => (
     <Act
       label={label}
-      right={ensemble.adoption ? 'change_cluster' : 'change_apps'}
-      at={ensemble.adoption ? '' : placeOfApp(ensemble.name)}
+      right="change_apps"
+      at={placeOfApp(ensemble.name)}
       text={text}
       question={() => question(ensemble)}
     />
@@ -69,7 +69,7 @@ function Actions({ ensemble }: { ensemble: Ensemble }) {
     <div class="acts">
       {action('Scale', 'Change the number of members', scaling)}
       {action('Restart', 'Restarts its members', restarting)}
-      {!ensemble.adoption && <More>{action('Delete', 'Deletes the ensemble and its data', deleting)}</More>}
+      <More>{action('Delete', 'Deletes the ensemble and its data', deleting)}</More>
     </div>
   );
 }

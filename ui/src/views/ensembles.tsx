@@ -13,7 +13,6 @@ export const useEnsembles = (stamp: unknown = 0): Asked<{ ensembles: Ensemble[] 
 export const StateOf = ({ ensemble }: { ensemble: Ensemble }) => (
   <small class={['Degraded', 'Failed'].includes(ensemble.state) ? 'trouble' : ''}>
     {ensemble.state}
-    {ensemble.adoption ? `; the cluster’s state (${ensemble.adoption.phase})` : ''}
   </small>
 );
 

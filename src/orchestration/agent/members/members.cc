@@ -123,9 +123,8 @@ void Members::recover(const std::string& key) {
                                  static_cast<std::uint64_t>(last["start_time"].as_int())};
   const bool runs =
       last["boot_id"].as_string() == options_.boot_id && ports_.processes.alive(process);
-  // No order would reach it any more. Its ensemble replaces it once it is silent. But without the
-  // cluster's state no agent gets an id at all.
-  if (stored["agent_id"].as_string() != handler_.agent_id() && !order->holds_cluster) {
+  // No order would reach it any more. Its ensemble replaces it once it is silent.
+  if (stored["agent_id"].as_string() != handler_.agent_id()) {
     ports_.lane.log().warning("agent",
                               "{} belongs to a former agent of this machine and is not started",
                               member->directory);
@@ -215,25 +214,9 @@ void Members::start(Member& member) {
 }
 
 Result<std::string> Members::tls_settings(const Member& member) {
-  const auto stores = [](const std::string& whose, const std::string& key, const std::string& ca) {
-    return whose + "keyStore.location=" + key + "\n" + whose + "trustStore.location=" + ca + "\n";
-  };
-  if (!member.order.holds_cluster) {
-    const std::string key = member.directory + "/peer.pem";
-    SYNOD_TRY(ports_.disk.write_private(key, &member.user, member.order.peer_pem));
-    return stores("ssl.quorum.", key, key);
-  }
-  if (!member.order.uses_node_tls) {
-    return std::string();
-  }
-  // The file itself, so that the member follows its renewals.
-  const ports::Tls& tls = options_.tls;
-  if (!tls.enabled() || !tls.key_path.empty()) {
-    return Error{ErrorCode::unsupported,
-                 "its agent needs --tls, with key and certificate in one file"};
-  }
-  return stores("ssl.", tls.certificate_path, tls.authority_path) +
-         stores("ssl.quorum.", tls.certificate_path, tls.authority_path);
+  const std::string key = member.directory + "/peer.pem";
+  SYNOD_TRY(ports_.disk.write_private(key, &member.user, member.order.peer_pem));
+  return "ssl.quorum.keyStore.location=" + key + "\nssl.quorum.trustStore.location=" + key + "\n";
 }
 
 // The directory is the agent's, so that the member's user cannot redirect what root writes there.
@@ -384,12 +367,10 @@ void Members::answer(const Member& member) const {
        member.error});
 }
 
-void Members::stop(bool machine_stops) {
+void Members::stop() {
   stopped_ = true;
   for (const auto& [key, member] : members_) {
-    if (machine_stops || !member->order.holds_cluster) {
-      terminate(*member);
-    }
+    terminate(*member);
   }
 }
 

@@ -23,7 +23,6 @@ struct MembersOptions {
   std::string program;
   std::string boot_id;
   std::map<std::string, std::string> environment;
-  ports::Tls tls = {};  // of this node
   containerizer::Cgroups cgroups = {};
 };
 
@@ -45,9 +44,8 @@ class Members {
   Members& operator=(const Members&) = delete;
 
   void obey(const std::string& framework, const mesos::MemberOrder& order);
-  // They end, and start again with the next agent. Those that hold the cluster's state run on,
-  // unless the machine stops: then they hand over while its network is up.
-  void stop(bool machine_stops);
+  // They end, and start again with the next agent.
+  void stop();
 
  private:
   struct Member;

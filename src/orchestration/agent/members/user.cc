@@ -33,17 +33,7 @@ Result<std::string> user_of_member(const core::Core& core, const containerizer::
   if (!plan) {
     return Error{ErrorCode::permission_denied, plan.error().message};
   }
-  if (!order.holds_cluster) {
-    return plan->sandbox_owner;
-  }
-  // Limits show that the order is the app scheduler's. Without them the task shows that its
-  // framework may use this user.
-  const bool switches = options.switch_user && options.is_root && order.user != options.own_user;
-  std::string user = switches ? order.user : "";
-  if (executor->spec.walls.empty() && plan->sandbox_owner != user) {
-    return Error{ErrorCode::permission_denied, "its task does not run as " + order.user};
-  }
-  return user;
+  return plan->sandbox_owner;
 }
 
 }  // namespace synod::agent

@@ -15,8 +15,6 @@ namespace {
 // Each is asked once a second.
 constexpr std::size_t ensembles_max = 200;
 constexpr std::size_t ensembles_in_namespace_max = 20;
-constexpr std::uint32_t adopted_members_min = 3;
-constexpr char too_few_adopted[] = "must be at least 3, to hold the cluster's state";
 
 const char* role_of_member(const ensembles::Member& member, const ensembles::View& view) {
   const auto sight = view.members.find(member.id);
@@ -27,58 +25,6 @@ const char* role_of_member(const ensembles::Member& member, const ensembles::Vie
          : !report->serves   ? "looking"
          : report->votes     ? "follower"
                              : "learner";
-}
-
-// Null for a team's ensemble.
-json::Value adoption_view(const EnsembleController::Kept& kept) {
-  if (!kept.record.adoption) {
-    return {};
-  }
-  const ensembles::Adoption& adoption = *kept.record.adoption;
-  const ensembles::Membership membership = kept.view.membership.value_or(ensembles::Membership());
-  json::Value coordinators = json::Value::array();
-  for (const ensembles::Coordinator& one : adoption.coordinators) {
-    const auto sight = kept.view.members.find(one.id);
-    const bool answers = sight != kept.view.members.end() && sight->second.report;
-    coordinators.push(json::Value::object(
-        {{"id", one.id},
-         {"address", ports::to_string(ports::HostPort{one.host, one.client_port})},
-         {"role", !answers                             ? "down"
-                  : membership.voters.contains(one.id) ? "voter"
-                                                       : "observer"}}));
-  }
-  const bool votes = !kept.view.membership || ensembles::has_voting_member(kept.record, membership);
-  return json::Value::object({{"phase", adoption.releasing    ? "releasing"
-                                        : !adoption.took_over ? "adopting"
-                                        : votes               ? "adopted"
-                                                              : "detached"},
-                              {"coordinators", std::move(coordinators)}});
-}
-
-// The body of a request to adopt.
-ensembles::Adoption adoption_from(ensembles::Adoption adoption, const json::Value& body,
-                                  Faults* faults) {
-  for (const auto& [name, field] :
-       {std::pair("login", &adoption.login), {"super_digest", &adoption.super_digest}}) {
-    *field = std::string(body[name].as_string());
-    if (!field->contains(':') || field->find_first_of("\r\n") != std::string::npos) {
-      faults->push_back({std::string("/") + name, "must be one line, USER:TEXT"});
-    }
-  }
-  adoption.preferred_agents.clear();
-  for (const json::Value& id : body["preferred_agents"].items()) {
-    adoption.preferred_agents.emplace_back(id.as_string());
-  }
-  for (const json::Value& one : body["coordinators"].items()) {
-    const auto at = ports::parse_host_port(std::string(one["address"].as_string()), 0);
-    const auto id = static_cast<ensembles::MemberId>(one["id"].as_int());
-    if (!at || at->port == 0) {
-      faults->push_back({"/coordinators", "each needs an id and an address, HOST:PORT"});
-    } else if (!std::ranges::contains(adoption.coordinators, id, &ensembles::Coordinator::id)) {
-      adoption.coordinators.push_back({.id = id, .host = at->host, .client_port = at->port});
-    }
-  }
-  return adoption;
 }
 
 json::Value ensemble_view(const EnsembleController::Kept& kept) {
@@ -118,7 +64,6 @@ json::Value ensemble_view(const EnsembleController::Kept& kept) {
        {"message", kept.message},
        {"refusal", refusal},
        {"deleting", ensemble.removed},
-       {"adoption", adoption_view(kept)},
        {"connect", connect},
        {"members", std::move(members)},
        {"definition", ensemble_spec_to_json(ensemble.spec).set("id", "/" + ensemble.name)}});
@@ -147,12 +92,7 @@ http::Handler EnsembleApi::at_leader(access::Right right, Work work) {
     const auto id = request.params.find("id");
     const std::string name = id == request.params.end() ? "" : core::absolute_name(id->second, "");
     const Api::LeaderStatus status = leader_();
-    const auto known = controller_.all().find(name);
-    const bool changes_cluster = right == access::Right::change &&
-                                 (flag(request, "adopt") || (known != controller_.all().end() &&
-                                                             known->second.record.adoption));
     if (auto no = work == &EnsembleApi::list ? std::nullopt
-                  : changes_cluster          ? forbidden(request.pass, access::Right::own, "/")
                                              : forbidden(request.pass, right, "/" + name)) {
       responder.respond(std::move(*no));
     } else if (status.leads) {
@@ -189,8 +129,7 @@ void EnsembleApi::show(const std::string& name, const http::Request& request,
   if (const EnsembleController::Kept* kept = find(name, responder)) {
     json::Value view = ensemble_view(*kept);
     // For scheduled backups. An administrator can read the members' disks anyway.
-    if (flag(request, "credentials") && request.pass.may(access::Right::own, "/") &&
-        !kept->record.adoption) {
+    if (flag(request, "credentials") && request.pass.may(access::Right::own, "/")) {
       view.set("credentials", "digest:super:" + kept->record.password);
     }
     responder.respond(answer(200, view));
@@ -290,9 +229,6 @@ void EnsembleApi::put(const std::string& name, const http::Request& request,
   if (body->find("id") != nullptr && core::absolute_name((*body)["id"].as_string(), "") != name) {
     faults.push_back({"/id", "must be the name in the path"});
   }
-  if (ensemble.adoption && spec.members < adopted_members_min) {
-    faults.push_back({"/ensemble/members", too_few_adopted});
-  }
   if (!faults.empty()) {
     return responder.respond(refusal(faults));
   }
@@ -318,131 +254,17 @@ void EnsembleApi::put(const std::string& name, const http::Request& request,
     ensemble.peer_pem = std::move(*pem);
     ensemble.password = to_string(lane_.entropy().uuid());
     ensemble.created_ms = lane_.wall().millis;
-  } else if (spec.mem_milli != before.mem_milli && !ensemble.adoption) {
+  } else if (spec.mem_milli != before.mem_milli) {
     ++ensemble.restart;  // for the new limit of its state
   }
   changed_(name);
   store(ensemble, is_new ? 201 : 200, std::move(responder));
 }
 
-void EnsembleApi::when_refreshed(const std::string& name, http::Responder responder,
-                                 std::function<void(http::Responder)> then) {
-  if (!controller_.all().contains(name)) {
-    return then(std::move(responder));
-  }
-  controller_.refresh(
-      name, [then = std::move(then), to = std::make_shared<http::Responder>(std::move(responder))] {
-        then(std::move(*to));
-      });
-}
-
-void EnsembleApi::adopt(const std::string& name, const http::Request& request,
-                        http::Responder responder) {
-  http::Response refused;
-  const auto body = body_of(request, &refused);
-  if (!body) {
-    return responder.respond(std::move(refused));
-  }
-  when_refreshed(name, std::move(responder), [this, name, json = *body](http::Responder to) {
-    adopt_now(name, json, std::move(to));
-  });
-}
-
-std::string EnsembleApi::why_not_adopted(const std::string& name) const {
-  for (const auto& [other, kept] : controller_.all()) {
-    if (kept.record.adoption && other != name) {
-      return "the ensemble " + other + " is adopted already; release it first";
-    }
-  }
-  const auto known = controller_.all().find(name);
-  if (known == controller_.all().end()) {
-    return why_taken(name);
-  }
-  const EnsembleController::Kept& kept = known->second;
-  return kept.record.adoption    ? ""
-         : kept.record.removed   ? "an ensemble of that name is being deleted"
-         : !kept.view.membership ? "it has no quorum, so it may hold data of its own"
-         : !kept.view.is_empty   ? "it holds znodes of its own, which would be lost; use a new name"
-                                 : "";
-}
-
-// Asked again, it also cancels a release.
-void EnsembleApi::adopt_now(const std::string& name, const json::Value& body,
-                            http::Responder responder) {
-  const auto known = controller_.all().find(name);
-  const bool is_new = known == controller_.all().end();
-  ensembles::Ensemble ensemble = is_new ? ensembles::Ensemble() : known->second.record;
-  Faults faults;
-  check_ensemble_name(name, &faults);
-  if (const json::Value* definition = body.find("definition")) {
-    ensemble.spec = ensemble_spec_from(ensemble.spec, *definition, &faults);
-  }
-  if (faults.empty() && ensemble.spec.members < adopted_members_min) {
-    faults.push_back({"/ensemble/members", too_few_adopted});
-  }
-  ensembles::Adoption adoption =
-      adoption_from(ensemble.adoption.value_or(controller_.new_adoption()), body, &faults);
-  if (!faults.empty()) {
-    return responder.respond(refusal(faults));
-  }
-  if (const std::string conflict = why_not_adopted(name); !conflict.empty()) {
-    return responder.respond(refusal(409, conflict));
-  }
-  ensemble.name = name;
-  if (const std::string excess = quota_excess(ensemble); !excess.empty()) {
-    return responder.respond(refusal(422, excess));
-  }
-  ensemble.created_ms = is_new ? lane_.wall().millis : ensemble.created_ms;
-  if (ensemble.adoption) {
-    adoption.took_over = adoption.took_over && !adoption.releasing;
-    adoption.releasing = false;
-    ensemble.adoption = std::move(adoption);
-  } else {
-    ensemble = ensembles::adopted(std::move(ensemble), std::move(adoption));
-  }
-  store(ensemble, is_new ? 201 : 200, std::move(responder));
-}
-
-void EnsembleApi::release(const std::string& name, http::Responder responder) {
-  const EnsembleController::Kept* kept = find(name, responder);
-  if (kept == nullptr) {
-    return;
-  }
-  ensembles::Ensemble ensemble = kept->record;
-  if (!ensemble.adoption) {
-    return responder.respond(refusal(409, "it does not hold the cluster's state"));
-  }
-  const ensembles::View& view = kept->view;
-  const ensembles::Coordinator* down = ensembles::blocks_release(*ensemble.adoption, view);
-  if (down != nullptr &&
-      (!view.membership || ensembles::has_voting_member(ensemble, *view.membership))) {
-    const std::string number = std::to_string(down->id);
-    return responder.respond(
-        refusal(409, "coordinator " + number + " at " + down->host +
-                         " does not serve. Start it, or if it is gone for good: synod zk reconfig "
-                         "--auth digest:super:PASSWORD --remove " +
-                         number));
-  }
-  ensemble.adoption->releasing = true;
-  store(ensemble, 200, std::move(responder));
-}
-
 void EnsembleApi::post(const std::string& name, const http::Request& request,
                        http::Responder responder) {
-  if (flag(request, "adopt")) {
-    return adopt(name, request, std::move(responder));
-  }
-  if (flag(request, "release")) {
-    // Its owner was checked only if it is adopted now.
-    const auto known = controller_.all().find(name);
-    return known == controller_.all().end() || !known->second.record.adoption
-               ? release(name, std::move(responder))
-               : when_refreshed(name, std::move(responder),
-                                [this, name](http::Responder to) { release(name, std::move(to)); });
-  }
   if (!flag(request, "restart")) {
-    return responder.respond(
-        refusal(400, "POST needs ?restart=true, adopt or release; PUT creates an ensemble"));
+    return responder.respond(refusal(400, "POST needs ?restart=true; PUT creates an ensemble"));
   }
   if (const EnsembleController::Kept* kept = find(name, responder)) {
     ensembles::Ensemble ensemble = kept->record;
@@ -458,11 +280,6 @@ void EnsembleApi::remove(const std::string& name, const http::Request& request,
     return;
   }
   ensembles::Ensemble ensemble = kept->record;
-  if (ensemble.adoption) {
-    return responder.respond(refusal(
-        422,
-        "it is adopted for the cluster's state; move that back: synod ensemble release " + name));
-  }
   if (ensembles::may_start(ensemble) && !ensemble.removed && !flag(request, "wipe")) {
     return responder.respond(
         refusal(409, "its data would be deleted with it; that needs wipe=true"));

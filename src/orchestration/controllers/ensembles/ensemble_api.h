@@ -1,4 +1,4 @@
-// /synod/v1/ensembles: create, show, change, restart, adopt, release and delete managed ensembles.
+// /synod/v1/ensembles: create, show, change, restart and delete managed ensembles.
 //
 // Source   docs/managed-ensembles.md.
 // Threads  Confined to one Lane.
@@ -38,13 +38,6 @@ class EnsembleApi {
   void show(const std::string& name, const http::Request& request, http::Responder responder);
   void put(const std::string& name, const http::Request& request, http::Responder responder);
   void post(const std::string& name, const http::Request& request, http::Responder responder);
-  void adopt(const std::string& name, const http::Request& request, http::Responder responder);
-  void adopt_now(const std::string& name, const json::Value& body, http::Responder responder);
-  std::string why_not_adopted(const std::string& name) const;
-  void release(const std::string& name, http::Responder responder);
-  // With a view that is newer than the request, if the ensemble exists.
-  void when_refreshed(const std::string& name, http::Responder responder,
-                      std::function<void(http::Responder)> then);
   void remove(const std::string& name, const http::Request& request, http::Responder responder);
   // nullptr, and 404 was answered.
   const EnsembleController::Kept* find(const std::string& name, http::Responder& responder) const;

@@ -81,20 +81,6 @@ void EnsembleController::store(const ensembles::Ensemble& ensemble, std::functio
   runner_.store(ensemble.name, change(ensemble), std::move(done));
 }
 
-void EnsembleController::refresh(const std::string& name, std::function<void()> then) {
-  Kept& kept = all_.at(name);
-  kept.after_next_look.push_back(std::move(then));
-  runner_.wake(name);
-}
-
-ensembles::Adoption EnsembleController::new_adoption() const {
-  ensembles::Adoption adoption;
-  adoption.path = callbacks_.own.connect.path;
-  adoption.tls = callbacks_.own.connect.tls.enabled();
-  adoption.user = callbacks_.own_user;
-  return adoption;
-}
-
 // Orders come first, so that a member that is slow to answer does not delay them.
 void EnsembleController::observe(const std::string& name, ports::Scope& scope,
                                  const std::function<void(Status)>& done) {
@@ -115,16 +101,11 @@ void EnsembleController::observe(const std::string& name, ports::Scope& scope,
                         news.successor};
   }
   if (kept.watch == nullptr) {
-    kept.watch = std::make_unique<EnsembleWatch>(lane_, network_, callbacks_.own);
+    kept.watch = std::make_unique<EnsembleWatch>(lane_, network_);
   }
-  std::ranges::move(kept.after_next_look, std::back_inserter(kept.after_this_look));
-  kept.after_next_look.clear();
   kept.watch->look(kept.record, std::move(view),
                    scope.wrap([&kept, done](const ensembles::View& found) {
                      kept.view = found;
-                     for (const auto& then : std::exchange(kept.after_this_look, {})) {
-                       then();
-                     }
                      done({});
                    }));
 }
@@ -274,21 +255,14 @@ void EnsembleController::reserve(Kept& kept, const ensembles::Member& member) {
   MemberNews& news = kept.news[member.id];
   const Instant now = lane_.now();
   news.unplaced_since = news.unplaced_since.value_or(now);
-  const Duration for_preferred =
-      free_preferred_agents(kept.record).empty() ? Duration() : spread_patience * 4;
-  const Duration waited = now - *news.unplaced_since - for_preferred;
+  const Duration waited = now - *news.unplaced_since;
   const bool has_zones = std::ranges::any_of(
       kept.record.members, [](const ensembles::Member& one) { return !one.site.zone.empty(); });
   const Duration for_zone = has_zones ? spread_patience : Duration();
   core::App wanted = reservation_of(kept.record, member,
-                                    waited < Duration()                   ? Spread::preferred
-                                    : waited < for_zone                   ? Spread::zone
+                                    waited < for_zone                     ? Spread::zone
                                     : waited < for_zone + spread_patience ? Spread::machine
                                                                           : Spread::agent);
-  // Its agent then asks for proof that this framework may use that user.
-  if (kept.record.adoption && !callbacks_.assigns_users()) {
-    wanted.user = kept.record.adoption->user;
-  }
   const auto found = apps_.apps().find(wanted.name);
   core::Deploy change;
   if (found == apps_.apps().end()) {
@@ -348,7 +322,7 @@ void EnsembleController::send_orders(Kept& kept) {
       news.ordered = text;
       news.ordered_at = lane_.now();
       callbacks_.send(member.site.agent_id, text);
-      if (order.removes || (order.holds_cluster && order.task.empty())) {
+      if (order.removes) {
         send_to_neighbours(member, order);
       }
     }
@@ -374,7 +348,7 @@ void EnsembleController::send_orders(Kept& kept) {
   });
 }
 
-// Its agent may have come back under a new id. Without a task an order starts no new member.
+// Its agent may have come back under a new id.
 void EnsembleController::send_to_neighbours(const ensembles::Member& member,
                                             const mesos::MemberOrder& order) {
   for (const auto& [id, facts] : agents_) {

@@ -29,9 +29,6 @@ class EnsembleController final : public operations::Controller {
     std::function<void(const std::string& agent_id, const std::string& data)> send;
     // "super:HASH" of "super:PASSWORD", as zoo.cfg has it.
     std::function<std::string(const std::string&)> digest_of;
-    OwnEnsemble own;
-    std::string own_user;
-    std::function<bool()> assigns_users;  // access control does, to each namespace
     ensembles::PlantedBug planted = ensembles::PlantedBug::none;
   };
 
@@ -55,8 +52,6 @@ class EnsembleController final : public operations::Controller {
     std::map<ensembles::MemberId, MemberNews> news;
     std::unique_ptr<EnsembleWatch> watch;
     int looks = 0;  // by this leader
-    std::vector<std::function<void()>> after_next_look;
-    std::vector<std::function<void()>> after_this_look;
   };
 
   EnsembleController(const operations::Host& host, ports::Network& network, const core::Core& apps,
@@ -67,10 +62,6 @@ class EnsembleController final : public operations::Controller {
   const std::map<std::string, Kept>& all() const { return all_; }
   // `done` once it is durable.
   void store(const ensembles::Ensemble& ensemble, std::function<void()> done = {});
-  // `then` once Kept::view is from after this call; never if the ensemble is erased first.
-  void refresh(const std::string& name, std::function<void()> then);
-  // Without the secrets, which only its requester has.
-  ensembles::Adoption new_adoption() const;
 
   // The offers without the ports of members whose apps do not ask for them by number: a member
   // listens also while its app is down or is being replaced. nullopt: the event stays as it is.

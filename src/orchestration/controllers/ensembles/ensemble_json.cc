@@ -7,7 +7,7 @@ namespace synod::services {
 namespace {
 
 constexpr std::int64_t ensemble_format = 1;
-// Whoever does not know adoptions must leave such a record alone.
+// Up to 0.8.0, of an ensemble that held the cluster's own state.
 constexpr std::int64_t adopted_format = 2;
 constexpr std::int64_t member_mem_milli_min = 64'000;
 
@@ -69,51 +69,6 @@ std::vector<ensembles::Member> members_from_json(const json::Value& all) {
   return members;
 }
 
-json::Value adoption_to_json(const ensembles::Adoption& adoption) {
-  json::Value coordinators = json::Value::array();
-  for (const ensembles::Coordinator& one : adoption.coordinators) {
-    coordinators.push(json::Value::object({{"id", one.id},
-                                           {"peer", one.peer},
-                                           {"clients", one.clients},
-                                           {"host", one.host},
-                                           {"client_port", std::int64_t{one.client_port}},
-                                           {"has_voted", one.has_voted}}));
-  }
-  json::Value json = json::Value::object({{"login", adoption.login},
-                                          {"super_digest", adoption.super_digest},
-                                          {"path", adoption.path},
-                                          {"user", adoption.user},
-                                          {"tls", adoption.tls},
-                                          {"took_over", adoption.took_over},
-                                          {"releasing", adoption.releasing},
-                                          {"coordinators", std::move(coordinators)}});
-  if (const auto& ids = adoption.preferred_agents; !ids.empty()) {
-    json.set("preferred_agents", json::Value::Array(ids.begin(), ids.end()));
-  }
-  return json;
-}
-
-ensembles::Adoption adoption_from_json(const json::Value& json) {
-  ensembles::Adoption adoption;
-  adoption.login = std::string(json["login"].as_string());
-  adoption.super_digest = std::string(json["super_digest"].as_string());
-  adoption.path = std::string(json["path"].as_string());
-  adoption.user = std::string(json["user"].as_string());
-  adoption.tls = json["tls"].as_bool();
-  adoption.took_over = json["took_over"].as_bool();
-  adoption.releasing = json["releasing"].as_bool();
-  for (const json::Value& id : json["preferred_agents"].items()) {
-    adoption.preferred_agents.emplace_back(id.as_string());
-  }
-  for (const json::Value& one : json["coordinators"].items()) {
-    adoption.coordinators.push_back(
-        {static_cast<ensembles::MemberId>(one["id"].as_int()), std::string(one["peer"].as_string()),
-         std::string(one["clients"].as_string()), std::string(one["host"].as_string()),
-         static_cast<std::uint16_t>(one["client_port"].as_int()), one["has_voted"].as_bool()});
-  }
-  return adoption;
-}
-
 }  // namespace
 
 // The fields that it shares with apps are read as an app's.
@@ -163,8 +118,7 @@ void check_ensemble_name(const std::string& name, Faults* faults) {
 
 Bytes ensemble_to_record(const ensembles::Ensemble& ensemble) {
   return json::to_string(json::Value::object(
-      {{"format", ensemble.adoption ? adopted_format : ensemble_format},
-       {"adoption", ensemble.adoption ? adoption_to_json(*ensemble.adoption) : json::Value()},
+      {{"format", ensemble_format},
        {"name", ensemble.name},
        {"spec", ensemble_spec_to_json(ensemble.spec)},
        {"password", ensemble.password},
@@ -186,7 +140,10 @@ Result<ensembles::Ensemble> ensemble_from_record(const Bytes& record) {
   ensembles::Ensemble ensemble;
   ensemble.spec = ensemble_spec_from({}, json["spec"], &faults);
   const std::int64_t format = json["format"].as_int();
-  if ((format != ensemble_format && format != adopted_format) || !faults.empty()) {
+  if (format == adopted_format) {
+    return Error{ErrorCode::unsupported, "it was adopted; release it with Synod 0.8.0"};
+  }
+  if (format != ensemble_format || !faults.empty()) {
     return Error{ErrorCode::unsupported, "it was written by a later release"};
   }
   ensemble.name = std::string(json["name"].as_string());
@@ -200,9 +157,6 @@ Result<ensembles::Ensemble> ensemble_from_record(const Bytes& record) {
   ensemble.members = members_from_json(json["members"]);
   ensemble.retired = members_from_json(json["retired"]);
   ensemble.restarting = static_cast<ensembles::MemberId>(json["restarting"].as_int());
-  if (format == adopted_format) {
-    ensemble.adoption = adoption_from_json(json["adoption"]);
-  }
   if (json["proposed"].is_number()) {
     ensemble.proposed = json["proposed"].as_int();
   }

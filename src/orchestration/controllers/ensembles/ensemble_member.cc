@@ -36,70 +36,27 @@ void keep_apart(const ensembles::Ensemble& ensemble, const char* field,
   }
 }
 
-std::string client_part(const ensembles::Ensemble& ensemble, const ports::HostPort& at) {
-  return (ensemble.adoption && ensemble.adoption->tls ? ";;" : ";") + ports::to_string(at);
-}
-
 // Curator replaces the address that it was given by those of the server lines, and in a container
 // the machine's loopback addresses lead nowhere.
-bool lists_client_port(const ensembles::Ensemble& ensemble, const ensembles::Site& site) {
-  return ensemble.adoption || !ports::is_loopback({site.address, 0});
+bool lists_client_port(const ensembles::Site& site) {
+  return !ports::is_loopback({site.address, 0});
 }
 
 // The port for elections is not used, but the line must have one.
-std::string line_of_member(const ensembles::Ensemble& ensemble, const ensembles::Member& member,
-                           bool votes) {
+std::string line_of_member(const ensembles::Member& member, bool votes) {
   const ensembles::Site& site = member.site;
   return fmt::format("server.{}={}:{}:{}{}", member.id,
                      ports::to_string(ports::HostPort{site.address, site.peer_port}),
                      site.http_port, votes ? "participant" : "observer",
-                     lists_client_port(ensemble, site)
-                         ? client_part(ensemble, {site.address, site.client_port})
+                     lists_client_port(site)
+                         ? ";" + ports::to_string(ports::HostPort{site.address, site.client_port})
                          : "");
-}
-
-std::string line_of_coordinator(const ensembles::Ensemble& ensemble,
-                                const ensembles::Coordinator& one, bool votes) {
-  const bool adds_client = one.clients.empty() && !one.host.empty();
-  return fmt::format(
-      "server.{}={}:{}{}", one.id, one.peer, votes ? "participant" : "observer",
-      adds_client ? client_part(ensemble, {one.host, one.client_port}) : one.clients);
-}
-
-void add_cluster_settings(const ensembles::Ensemble& ensemble, const ensembles::Adoption& adoption,
-                          mesos::MemberOrder* order) {
-  order->holds_cluster = true;
-  order->user = adoption.user;
-  order->uses_node_tls = adoption.tls;
-  order->settings.insert(order->settings.end(),
-                         {adoption.tls ? "sslQuorum=true" : "sslQuorum=false",
-                          "synod.rights=" + adoption.path + ".rights",
-                          "DigestAuthenticationProvider.superDigest=" + adoption.super_digest});
-  for (const ensembles::Coordinator& one : adoption.coordinators) {
-    order->settings.push_back(line_of_coordinator(ensemble, one, true));
-    order->has_peers = true;
-  }
 }
 
 }  // namespace
 
 std::string app_of_member(const std::string& ensemble, ensembles::MemberId id) {
   return ensemble + "/member-" + std::to_string(id);
-}
-
-std::string free_preferred_agents(const ensembles::Ensemble& ensemble) {
-  std::string pattern;
-  if (!ensemble.adoption) {
-    return pattern;
-  }
-  for (const std::string& id : ensemble.adoption->preferred_agents) {
-    if (std::ranges::none_of(ensemble.members, [&id](const ensembles::Member& one) {
-          return one.site.agent_id == id;
-        })) {
-      pattern += (pattern.empty() ? "" : "|") + quoted_for_pattern(id);
-    }
-  }
-  return pattern;
 }
 
 core::App reservation_of(const ensembles::Ensemble& ensemble, const ensembles::Member& member,
@@ -144,10 +101,6 @@ core::App reservation_of(const ensembles::Ensemble& ensemble, const ensembles::M
   if (spread != Spread::agent) {
     keep_apart(ensemble, "hostname", &ensembles::Site::hostname, &app);
   }
-  if (spread == Spread::preferred) {
-    app.constraints.push_back(
-        {"@agent", core::Constraint::Operator::like, free_preferred_agents(ensemble)});
-  }
   if (spread == Spread::zone) {
     keep_apart(ensemble, "@zone", &ensembles::Site::zone, &app);
   }
@@ -166,12 +119,7 @@ std::string server_lines(const ensembles::Ensemble& ensemble,
   std::vector<std::string> lines;
   for (const ensembles::Member& member : ensemble.members) {
     if (voters.contains(member.id)) {
-      lines.push_back(line_of_member(ensemble, member, true));
-    }
-  }
-  if (ensemble.adoption) {
-    for (const ensembles::Coordinator& one : ensemble.adoption->coordinators) {
-      lines.push_back(line_of_coordinator(ensemble, one, voters.contains(one.id)));
+      lines.push_back(line_of_member(member, true));
     }
   }
   return fmt::format("{}", fmt::join(lines, ","));
@@ -196,32 +144,28 @@ mesos::MemberOrder order_for(const ensembles::Ensemble& ensemble, const ensemble
                     "admin.enableServer=false",  // or the metrics port would serve /commands
                     "metricsProvider.httpHost=" + member.site.address,
                     fmt::format("metricsProvider.httpPort={}", member.site.http_port)};
-  if (!lists_client_port(ensemble, member.site)) {
+  if (!lists_client_port(member.site)) {
     order.settings.push_back("clientPortAddress=" + member.site.address);
     order.settings.push_back(fmt::format("clientPort={}", member.site.client_port));
   }
-  if (ensemble.adoption) {
-    add_cluster_settings(ensemble, *ensemble.adoption, &order);
-  } else {
-    // A member holds its state twice while it loads a snapshot from another.
-    const std::int64_t state_limit_kib = ensemble.spec.mem_milli * 1024 / 1000 / 2;
-    order.cpus_milli = ensemble.spec.cpus_milli;
-    // Beyond the state there are buffers for sessions and peers, which no setting bounds.
-    order.mem_max_milli = 3 * ensemble.spec.mem_milli;
-    order.settings.insert(order.settings.end(),
-                          {"sslQuorum=true",
-                           "ssl.quorum.hostnameVerification=false",  // its CA signs for nobody else
-                           fmt::format("synod.stateLimit={}K", state_limit_kib),
-                           "DigestAuthenticationProvider.superDigest=" + super_digest});
-  }
+  // A member holds its state twice while it loads a snapshot from another.
+  const std::int64_t state_limit_kib = ensemble.spec.mem_milli * 1024 / 1000 / 2;
+  order.cpus_milli = ensemble.spec.cpus_milli;
+  // Beyond the state there are buffers for sessions and peers, which no setting bounds.
+  order.mem_max_milli = 3 * ensemble.spec.mem_milli;
+  order.settings.insert(order.settings.end(),
+                        {"sslQuorum=true",
+                         "ssl.quorum.hostnameVerification=false",  // its CA signs for nobody else
+                         fmt::format("synod.stateLimit={}K", state_limit_kib),
+                         "DigestAuthenticationProvider.superDigest=" + super_digest});
   for (const ensembles::Member& one : ensemble.members) {
     if (one.is_placed() && one.id != member.id) {
-      order.settings.push_back(line_of_member(ensemble, one, true));
+      order.settings.push_back(line_of_member(one, true));
       order.has_peers = true;
     }
   }
   // The log says who votes. The file only says who may found an ensemble, and an observer may not.
-  order.settings.push_back(line_of_member(ensemble, member, order.founds || !order.has_peers));
+  order.settings.push_back(line_of_member(member, order.founds || !order.has_peers));
   return order;
 }
 

@@ -12,19 +12,16 @@
 namespace synod::services {
 
 // How far from the other members a new one is placed; each is tried for a moment.
-enum class Spread { preferred, zone, machine, agent };
+enum class Spread { zone, machine, agent };
 
 // "shop/zk/member-2"
 std::string app_of_member(const std::string& ensemble, ensembles::MemberId id);
-// A pattern of the preferred agents that have no member; empty if there are none.
-std::string free_preferred_agents(const ensembles::Ensemble& ensemble);
 // A single run, so that the scheduler never moves it by itself.
 core::App reservation_of(const ensembles::Ensemble& ensemble, const ensembles::Member& member,
                          Spread spread);
 
 std::string key_of_member(const ensembles::Ensemble& ensemble, ensembles::MemberId id);
 // For a reconfiguration: "server.2=10.0.0.2:31001:31002:participant;10.0.0.2:31000,...".
-// Coordinators that are not among the voters observe.
 std::string server_lines(const ensembles::Ensemble& ensemble,
                          const std::set<ensembles::MemberId>& voters);
 // `super_digest`: the hash of its super user's name and password.

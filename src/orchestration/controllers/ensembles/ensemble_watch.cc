@@ -24,40 +24,17 @@ std::int64_t leading_number(std::string_view text, int base = 10) {
   return number;
 }
 
-// Of "server.1=host:2888:3888:participant;host:2181".
-void take_server_line(std::string_view line, bool by_tls, ensembles::Membership* membership) {
-  const std::size_t equals = line.find('=');
-  const std::size_t clients = std::min(line.find(';'), line.size());
-  const std::size_t role = line.rfind(':', clients);
-  if (equals == std::string_view::npos || role == std::string_view::npos || role < equals) {
-    return;
-  }
-  ensembles::Coordinator server;
-  server.id = static_cast<ensembles::MemberId>(leading_number(line.substr(line.find('.') + 1)));
-  server.peer = line.substr(equals + 1, role - equals - 1);
-  server.clients = line.substr(clients);
-  const auto at = zkclient::servers_of_config("server.0=" + server.peer + server.clients,
-                                              {"127.0.0.1", 0}, by_tls);
-  if (!at.empty() && at.front().port != 0) {
-    server.host = at.front().host;
-    server.client_port = at.front().port;
-  }
-  if (!line.substr(0, clients).ends_with(":observer")) {
-    membership->voters.insert(server.id);
-  }
-  membership->servers.push_back(std::move(server));
-}
-
-ensembles::Membership membership_from(std::string_view config, bool by_tls) {
+ensembles::Membership membership_from(std::string_view config) {
   constexpr std::string_view version = "version=";
   ensembles::Membership membership;
   for (const std::string_view line : text::split(config, '\n')) {
-    if (line.starts_with("server.")) {
-      take_server_line(line, by_tls, &membership);
+    // "server.1=host:2888:3888:participant;host:2181"
+    if (line.starts_with("server.") && !line.substr(0, line.find(';')).ends_with(":observer")) {
+      membership.voters.insert(
+          static_cast<ensembles::MemberId>(leading_number(line.substr(line.find('.') + 1))));
     } else if (line.starts_with(version)) {
       membership.version = leading_number(line.substr(version.size()), 16);
     }
-    membership.has_groups = membership.has_groups || line.starts_with("group.");
   }
   return membership;
 }
@@ -70,13 +47,6 @@ std::map<ensembles::MemberId, ports::HostPort> servers_to_ask(const ensembles::E
   for (const ensembles::Member& member : ensemble.members) {
     if (member.is_placed() && ensembles::may_start(ensemble)) {
       servers[member.id] = {member.site.address, member.site.client_port};
-    }
-  }
-  if (ensemble.adoption) {
-    for (const ensembles::Coordinator& one : ensemble.adoption->coordinators) {
-      if (!one.host.empty()) {
-        servers[one.id] = {one.host, one.client_port};
-      }
     }
   }
   return servers;
@@ -95,29 +65,24 @@ void EnsembleWatch::look(const ensembles::Ensemble& ensemble, ensembles::View vi
   std::erase_if(heard_, [&](const auto& one) { return !servers.contains(one.first); });
   open_ = 1;
   for (const auto& [id, at] : servers) {
-    ask(id, at, ensemble.adoption.has_value());
+    ask(id, at);
   }
   lane_.after(look_time_max, look_scope_.wrap([this] { finish(); }));
-  if (ensemble.adoption) {
-    client_.reset();
-    return read_membership(own_.session(), ensemble.adoption->tls);
-  }
   if (questions_.empty()) {
     client_.reset();
     return answered();
   }
   connect(ensemble);
-  read_membership(*client_, false);
+  read_membership();
 }
 
-void EnsembleWatch::ask(ensembles::MemberId id, const ports::HostPort& at, bool is_own) {
+void EnsembleWatch::ask(ensembles::MemberId id, const ports::HostPort& at) {
   // One that is known to be silent must not slow down every look.
   const bool is_awaited = !silent_.contains(id);
   open_ += is_awaited ? 1 : 0;
   heard_.try_emplace(id, lane_.now());
-  const ports::Tls tls = is_own ? zkclient::tls_towards(own_.connect, at) : ports::Tls();
   questions_.push_back(std::make_unique<zkclient::FourLetterWord>(
-      lane_, network_, at, ports::DialOptions{look_time_max, tls}, "mntr",
+      lane_, network_, at, ports::DialOptions{look_time_max, {}}, "mntr",
       look_scope_.wrap([this, id, is_awaited](const Result<std::string>& text) {
         if (text) {
           take_report(id, *text);
@@ -155,25 +120,18 @@ void EnsembleWatch::connect(const ensembles::Ensemble& ensemble) {
                                                [](zkclient::State) {});
 }
 
-// The answers come in this order.
-void EnsembleWatch::read_membership(zkclient::Client& client, bool by_tls) {
-  client.sync(membership_path, look_scope_.wrap([this, &client,
-                                                 by_tls](const zkclient::Answer<void>& synced) {
+void EnsembleWatch::read_membership() {
+  client_->sync(membership_path, look_scope_.wrap([this](const zkclient::Answer<void>& synced) {
     if (!synced) {
       return answered();
     }
-    client.get_children("/", nullptr,
-                        look_scope_.wrap([this](const zkclient::Answer<zkclient::Children>& top) {
-                          view_.is_empty = top && top->names.size() == 1;
-                        }));
-    client.get_data(
-        membership_path, nullptr,
-        look_scope_.wrap([this, by_tls](const zkclient::Answer<zkclient::Data>& config) {
-          if (config) {
-            view_.membership = membership_from(config->data, by_tls);
-          }
-          answered();
-        }));
+    client_->get_data(membership_path, nullptr,
+                      look_scope_.wrap([this](const zkclient::Answer<zkclient::Data>& config) {
+                        if (config) {
+                          view_.membership = membership_from(config->data);
+                        }
+                        answered();
+                      }));
   }));
 }
 
@@ -237,11 +195,6 @@ void EnsembleWatch::reconfigure(const ensembles::Ensemble& ensemble,
     if (serving_.contains(member.id) && view_.members[member.id].restarted) {
       options.connect.servers.push_back({member.site.address, member.site.client_port});
     }
-  }
-  if (ensemble.adoption) {  // to those who get the scheduler's own password
-    options.connect = own_.connect;
-    options.connect.path.clear();
-    options.connect.digest = ensemble.adoption->login;
   }
   const auto once = scope_.wrap([this, done = std::move(done)](const std::string& error) {
     scope_.reset();

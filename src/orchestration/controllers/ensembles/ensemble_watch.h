@@ -15,18 +15,9 @@
 
 namespace synod::services {
 
-// The ensemble that holds the cluster's state.
-struct OwnEnsemble {
-  zkclient::ConnectString connect;
-  // In which the records are written, so it cannot lead to any other ensemble.
-  std::function<zkclient::Client&()> session;
-};
-
 class EnsembleWatch {
  public:
-  // `own` outlives it.
-  EnsembleWatch(ports::Lane& lane, ports::Network& network, const OwnEnsemble& own)
-      : lane_(lane), network_(network), own_(own) {}
+  EnsembleWatch(ports::Lane& lane, ports::Network& network) : lane_(lane), network_(network) {}
 
   // Fills in `report`, `silent` and `membership` of the view. `done` comes on a later turn, within
   // a second or two.
@@ -41,15 +32,14 @@ class EnsembleWatch {
 
  private:
   void connect(const ensembles::Ensemble& ensemble);
-  void ask(ensembles::MemberId id, const ports::HostPort& at, bool is_own);
-  void read_membership(zkclient::Client& client, bool by_tls);
+  void ask(ensembles::MemberId id, const ports::HostPort& at);
+  void read_membership();
   void take_report(ensembles::MemberId id, const std::string& text);
   void answered();
   void finish();
 
   ports::Lane& lane_;
   ports::Network& network_;
-  const OwnEnsemble& own_;
   std::vector<ports::HostPort> servers_;  // of the client
   std::unique_ptr<zkclient::Client> client_;
   std::unique_ptr<zkclient::Client> super_client_;  // during a reconfiguration

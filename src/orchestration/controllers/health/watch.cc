@@ -135,9 +135,7 @@ void Watch::note_unsaved(const json::Value& volumes, const json::Value& ensemble
     }
   }
   for (const json::Value& one : ensembles["ensembles"].items()) {
-    if (one["adoption"].is_null()) {
-      names.insert(one["name"].as_string());
-    }
+    names.insert(one["name"].as_string());
   }
   unsaved_ = fmt::format(
       "{}{}", fmt::join(names | std::views::take(named_max), ", "),

@@ -12,8 +12,7 @@ LockNeed lock_need(const Ensemble& stored, const View& view, const Decision& dec
   if (next.removed || (next.restarting == 0 && !reconfigures)) {
     return need;
   }
-  need.claim.locks = {stored.adoption ? operations::cluster_voters_lock()
-                                      : operations::voters_lock(stored.name)};
+  need.claim.locks = {operations::voters_lock(stored.name)};
   // While one member is down, the nodes of the others must stay.
   for (const Member& member : next.members) {
     if (next.restarting != 0 && member.id != next.restarting && member.is_placed()) {

@@ -11,8 +11,6 @@ namespace {
 // Their agents may be gone for good.
 constexpr std::size_t retired_max = 32;
 constexpr MemberId member_id_max = 255;
-// Those below are left to `synod join`.
-constexpr MemberId adopted_id_min = 101;
 
 std::string member_name(MemberId id) { return "member " + std::to_string(id); }
 
@@ -37,7 +35,7 @@ class Decider {
       return {State::failed, "it has no quorum, so no member is replaced"};
     }
     membership_ = *view_.membership;
-    return stored_.adoption ? maintain_adopted(*stored_.adoption) : maintain();
+    return maintain();
   }
 
  private:
@@ -61,9 +59,6 @@ class Decider {
     }
     return voters;
   }
-  bool all_healthy(const std::set<MemberId>& ids) const {
-    return census(ids).healthy == ids.size();
-  }
 
   Decision store(std::string message) const {
     return {State::progressing, std::move(message), next_};
@@ -81,35 +76,6 @@ class Decider {
       member.draining = seen.draining.value_or(member.draining);
     }
     std::erase_if(next_.retired, [this](const Member& one) { return sight(one.id).deleted; });
-    if (next_.adoption && view_.membership) {
-      take_cluster_facts(*view_.membership, *next_.adoption);
-    }
-  }
-
-  // Coordinators join and leave at any time.
-  void take_cluster_facts(const Membership& seen, Adoption& adoption) {
-    std::vector<Coordinator> now;
-    for (Coordinator server : seen.servers) {
-      if (stored_.find(server.id) != nullptr) {
-        continue;
-      }
-      server.has_voted = seen.voters.contains(server.id);
-      const auto known = std::ranges::find(adoption.coordinators, server.id, &Coordinator::id);
-      if (known != adoption.coordinators.end()) {
-        server.has_voted = server.has_voted || known->has_voted;
-        if (server.host.empty()) {
-          server.host = known->host;
-          server.client_port = known->client_port;
-        }
-      }
-      now.push_back(std::move(server));
-    }
-    adoption.coordinators = std::move(now);
-    adoption.took_over = adoption.took_over || has_voting_member(stored_, seen);
-    // The version comes from the ensemble that holds this record, and a restore lowers it.
-    if (next_.proposed != seen.version) {
-      next_.proposed.reset();
-    }
   }
 
   void retire(MemberId id) {
@@ -125,16 +91,14 @@ class Decider {
   }
 
   bool is_in_use(MemberId id) const {
-    return next_.find(id) != nullptr || std::ranges::contains(next_.retired, id, &Member::id) ||
-           std::ranges::contains(membership_.servers, id, &Coordinator::id);
+    return next_.find(id) != nullptr || std::ranges::contains(next_.retired, id, &Member::id);
   }
 
   // A server's number has one byte, so after the last one the oldest are used again.
   void add_member() {
-    const MemberId lowest = next_.adoption ? adopted_id_min : 1;
     MemberId id = 0;
     for (MemberId tries = 0; tries < member_id_max && (id == 0 || is_in_use(id)); ++tries) {
-      id = next_.next_id < lowest || next_.next_id > member_id_max ? lowest : next_.next_id;
+      id = next_.next_id < 1 || next_.next_id > member_id_max ? 1 : next_.next_id;
       next_.next_id = id + 1;
     }
     next_.members.push_back({.id = id, .restart = next_.restart});
@@ -190,10 +154,6 @@ class Decider {
 
   // As near to the target as is safe now.
   std::set<MemberId> next_voters(const std::set<MemberId>& target) const {
-    // Half-way, a member and a coordinator of one machine could both vote (E5).
-    if (stored_.adoption && !stored_.adoption->took_over) {
-      return all_healthy(target) ? target : membership_.voters;
-    }
     std::set<MemberId> voters = membership_.voters;
     std::vector<MemberId> extras;
     std::ranges::set_difference(voters, target, std::back_inserter(extras));
@@ -224,58 +184,6 @@ class Decider {
       return Decision{.message = "changing its voters", .reconfigure = voters};
     }
     return std::nullopt;
-  }
-
-  Decision maintain_adopted(const Adoption& adoption) {
-    if (adoption.releasing) {
-      return release(adoption);
-    }
-    if (adoption.took_over && !has_voting_member(stored_, membership_)) {
-      return {State::failed,
-              "the cluster's state was restored or moved without its members; remove it: synod "
-              "ensemble release --force " +
-                  stored_.name};
-    }
-    const bool lacks_address = std::ranges::any_of(
-        adoption.coordinators, [](const Coordinator& one) { return one.host.empty(); });
-    if (!adoption.took_over &&
-        (adoption.coordinators.empty() || lacks_address || membership_.has_groups)) {
-      return {State::failed,
-              "the coordinators need server lines with client ports, and no groups; give up: synod "
-              "ensemble release " +
-                  stored_.name};
-    }
-    return maintain();
-  }
-
-  Decision release(const Adoption& adoption) {
-    std::set<MemberId> voters = membership_.voters;
-    if (has_voting_member(stored_, membership_) && planted_ != PlantedBug::deletes_before_release) {
-      voters.clear();
-      for (const Coordinator& one : adoption.coordinators) {
-        if (one.has_voted) {
-          voters.insert(one.id);
-        }
-      }
-      // Members are still replaced meanwhile.
-      if (voters.empty() ||
-          (!all_healthy(voters) && planted_ != PlantedBug::releases_without_gate)) {
-        Decision meanwhile = maintain();
-        const Coordinator* down = blocks_release(adoption, view_);
-        if (meanwhile.state == State::healthy) {
-          meanwhile.state = State::pending;
-          meanwhile.message = "its release waits for " +
-                              (down == nullptr ? "the coordinators" : "coordinator " + down->host);
-        }
-        return meanwhile;
-      }
-    }
-    if (auto change = change_voters(voters)) {
-      return *std::move(change);
-    }
-    next_.adoption.reset();
-    next_.removed = true;
-    return store("the coordinators hold the cluster's state");
   }
 
   Decision maintain() {
@@ -377,39 +285,6 @@ const char* to_string(State state) {
     case State::failed: return "Failed";
   }
   return "Failed";
-}
-
-Ensemble adopted(Ensemble ensemble, Adoption adoption) {
-  std::ranges::copy_if(ensemble.members, std::back_inserter(ensemble.retired), &Member::is_placed);
-  ensemble.members.clear();
-  ensemble.password.clear();
-  ensemble.peer_pem.clear();
-  ensemble.founded = true;
-  ensemble.restarting = 0;
-  ensemble.proposed.reset();
-  ensemble.adoption = std::move(adoption);
-  return ensemble;
-}
-
-const Coordinator* blocks_release(const Adoption& adoption, const View& view) {
-  for (const Coordinator& one : adoption.coordinators) {
-    const auto sight = view.members.find(one.id);
-    // The record follows the view a moment later: it may name one that was removed or replaced.
-    const auto is_it = [&one](const Coordinator& server) {
-      return server.id == one.id && server.peer == one.peer;
-    };
-    const bool is_listed = !view.membership || std::ranges::any_of(view.membership->servers, is_it);
-    if (one.has_voted && is_listed &&
-        (sight == view.members.end() || !sight->second.report.value_or(Report()).serves)) {
-      return &one;
-    }
-  }
-  return nullptr;
-}
-
-bool has_voting_member(const Ensemble& ensemble, const Membership& membership) {
-  return std::ranges::any_of(ensemble.members,
-                             [&](const Member& one) { return membership.voters.contains(one.id); });
 }
 
 bool may_start(const Ensemble& ensemble) {

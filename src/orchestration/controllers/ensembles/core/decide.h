@@ -5,7 +5,6 @@
 //                reconfiguration makes one.
 //             E3 each step is in the record before it is taken, so the next scheduler continues it.
 //             E4 without a quorum nothing is changed.
-//             E5 the cluster's votes move in one step, and only to servers that are all healthy.
 // Source      docs/managed-ensembles.md, docs/decisions/scheduler.md.
 // Purity      A function of its arguments.
 #pragma once
@@ -38,21 +37,10 @@ enum class PlantedBug {
   restarts_without_gate,
   removes_without_gate,
   deletes_without_fence,
-  releases_without_gate,
-  deletes_before_release,
 };
 
 // `stored`: as it is durable.
 Decision decide(const Ensemble& stored, const View& view, PlantedBug planted = PlantedBug::none);
-
-// The same ensemble with new, empty members that join the cluster's own. Precondition: its present
-// members hold no data.
-Ensemble adopted(Ensemble ensemble, Adoption adoption);
-
-// The first coordinator that would vote after a release and does not serve; nullptr if all do.
-const Coordinator* blocks_release(const Adoption& adoption, const View& view);
-
-bool has_voting_member(const Ensemble& ensemble, const Membership& membership);
 
 // Whether its members are to run: founders start only when all of them know each other.
 bool may_start(const Ensemble& ensemble);

@@ -50,33 +50,6 @@ struct Spec {
   friend bool operator==(const Spec&, const Spec&) = default;
 };
 
-// A server of the cluster's own ensemble that is no member: `synod up` or `synod join` runs it.
-struct Coordinator {
-  MemberId id = 0;
-  std::string peer = {};     // "host:2888:3888"
-  std::string clients = {};  // the rest of its server line, from the ';' on
-  std::string host = {};     // where clients reach it; empty: unknown
-  std::uint16_t client_port = 0;
-  bool has_voted = false;  // so it votes again after a release
-
-  friend bool operator==(const Coordinator&, const Coordinator&) = default;
-};
-
-// Of an ensemble whose members hold the cluster's own state, or are about to.
-struct Adoption {
-  std::string login;         // user:password that may reconfigure the cluster's ensemble
-  std::string super_digest;  // as the coordinators' zoo.cfg has it
-  std::string path;          // of the masters' election
-  std::string user;          // whom members run as
-  bool tls = false;          // with the certificate of their node
-  bool took_over = false;    // a member has been seen to vote
-  bool releasing = false;
-  std::vector<Coordinator> coordinators;
-  std::vector<std::string> preferred_agents = {};  // those of the control plane nodes
-
-  friend bool operator==(const Adoption&, const Adoption&) = default;
-};
-
 struct Ensemble {
   std::string name;
   Spec spec;
@@ -92,7 +65,6 @@ struct Ensemble {
   MemberId restarting = 0;      // the one that was ordered to and is not back yet
   // A reconfiguration from this version was sent, or is about to be: it may still take effect.
   std::optional<std::int64_t> proposed;
-  std::optional<Adoption> adoption;
 
   const Member* find(MemberId id) const;
   friend bool operator==(const Ensemble&, const Ensemble&) = default;
@@ -122,14 +94,11 @@ struct Sight {
 struct Membership {
   std::int64_t version = 0;
   std::set<MemberId> voters;
-  std::vector<Coordinator> servers = {};  // all its lines
-  bool has_groups = false;
 };
 
 struct View {
-  std::map<MemberId, Sight> members;     // and the coordinators of an adoption
+  std::map<MemberId, Sight> members;
   std::optional<Membership> membership;  // nullopt: no quorum answers
-  bool is_empty = false;                 // it is known to have no znodes of clients
 };
 
 }  // namespace synod::services::ensembles
