@@ -48,6 +48,7 @@ struct AgentFlags {
   agent::Options options;
   std::int64_t port = 5051;
   std::int64_t advertise_port = 0;
+  bool allow_plaintext = false;
   std::string isolation = "auto";
   std::string launcher;
   RememberedFlags remembered;
@@ -165,6 +166,7 @@ void add_flags(Flags& flags, AgentFlags& given) {
   flags.text("hostname=HOST", &options.hostname,
              "hostname reported to frameworks (default: the machine's)");
   add_tls_flag(flags, &given.tls);
+  add_plaintext_flag(flags, &given.allow_plaintext);
   add_audit_flags(flags, &given.audit);
   add_guest_flags_of_agent(flags, given.guests);
   flags.path("credential", &given.credential,
@@ -466,8 +468,7 @@ bool complete(const Flags& flags, AgentFlags& given) {
   options.cgroups.memory = automatic || all || lists(given.isolation, "cgroups/mem");
   options.is_root = ::geteuid() == 0;
   if (given.launcher == "posix" || !options.is_root) {
-    options.cgroups.cpu = false;
-    options.cgroups.memory = false;
+    options.cgroups.cpu = options.cgroups.memory = false;
   }
   options.own_user = user_name();
   options.program = own_path();
@@ -477,7 +478,6 @@ bool complete(const Flags& flags, AgentFlags& given) {
     SYNOD_TRY_ASSIGN(machine::KeyPair made, machine::make_key());
     return agent::Options::KeyPair{std::move(made.key), std::move(made.public_key)};
   };
-  options.audit = audit_options(given.audit, options.work_dir);
   options.runtime = runtime_found("runc");
   if (options.runtime.empty()) {
     options.runtime = runtime_found("crun");
@@ -489,11 +489,13 @@ bool complete(const Flags& flags, AgentFlags& given) {
   }
   options.tls = std::move(*tls);
   for (const Status& part :
-       {complete_guests(flags, given), complete_socket(given.socket, options)}) {
+       {check_plaintext(options.ip, options.tls, given.allow_plaintext),
+        complete_guests(flags, given), complete_socket(given.socket, options)}) {
     if (!part) {
       return wrong(part.error().message);
     }
   }
+  options.audit = audit_options(given.audit, options.work_dir);
   options.java_library = library_beside(options.program);
   for (const std::string& problem :
        {complete_environment(environment, given), complete_images(given), complete_fetcher(given),

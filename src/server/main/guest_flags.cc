@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "server/config/content.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 namespace {
@@ -170,6 +171,24 @@ Result<access::Credential> read_credential(const std::string& path) {
   auto credential = access::credential_from(text);
   return credential ? std::move(credential)
                     : with_context("--credential: " + path, credential.error());
+}
+
+void add_plaintext_flag(Flags& flags, bool* allowed) {
+  *allowed = own_environment()["SYNOD_ALLOW_PLAINTEXT"] == "true";
+  flags.toggle("allow_plaintext", allowed,
+               "serve without TLS beyond loopback, so that anyone who reaches the port can run "
+               "commands as root; also SYNOD_ALLOW_PLAINTEXT=true");
+}
+
+Status check_plaintext(const std::string& ip, const ports::Tls& tls, bool allowed) {
+  if (allowed || tls.enabled() || ip == "localhost" || ports::is_loopback({ip, 0})) {
+    return {};
+  }
+  return Error{ErrorCode::invalid_argument,
+               "without TLS, anyone who reaches " + ip +
+                   " could run commands as root. Pass --tls=FILE (see docs/tls.md), or create the "
+                   "cluster with `synod join --first`. To serve plaintext anyway, pass "
+                   "--allow_plaintext or set SYNOD_ALLOW_PLAINTEXT=true"};
 }
 
 }  // namespace synod::cli

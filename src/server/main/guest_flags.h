@@ -9,6 +9,7 @@
 #include "platform/access/credentials.h"
 #include "platform/base/log.h"
 #include "platform/http/guests.h"
+#include "platform/ports/member_tls.h"
 #include "server/config/flags.h"
 
 namespace synod::cli {
@@ -41,5 +42,10 @@ void follow_credentials(const GuestFlags& given, Log& log, http::Guests* guests)
 
 // Of --credential=PATH: whom an agent or a program passes for.
 Result<access::Credential> read_credential(const std::string& path);
+
+// Whoever reaches a master, an agent or an app scheduler without TLS can run commands as root. So
+// beyond loopback that needs --allow_plaintext, or SYNOD_ALLOW_PLAINTEXT, which all three read.
+void add_plaintext_flag(Flags& flags, bool* allowed);
+Status check_plaintext(const std::string& ip, const ports::Tls& tls, bool allowed);
 
 }  // namespace synod::cli

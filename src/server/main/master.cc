@@ -64,6 +64,7 @@ struct MasterFlags {
   std::string task_uids = "70000-79999";
   AuditFlags audit;
   std::string tls;
+  bool allow_plaintext = false;
   Duration offer_timeout;
   std::int64_t agent_ping_timeouts_max = 5;
   std::int64_t completed_frameworks_max = 50;
@@ -85,6 +86,7 @@ void declare(Flags& flags, MasterFlags& out) {
   flags.text("advertise_ip=IP", &out.advertise_ip, "address to advertise instead of --ip");
   flags.number("advertise_port", &out.advertise_port, "port to advertise instead of --port");
   add_tls_flag(flags, &out.tls);
+  add_plaintext_flag(flags, &out.allow_plaintext);
   flags.text("local", &options.local,
              "for a new cluster, which local users have full access besides root and the master's "
              "user: owner (none), everyone, or a Unix group");
@@ -301,10 +303,11 @@ Status finish(const std::map<std::string, std::string>& given, MasterFlags& flag
   SYNOD_TRY(read_allocation(flags, options));
   SYNOD_TRY(read_roles(flags, options));
   SYNOD_TRY(read_domain(flags.domain, &options.region, &options.zone));
-  SYNOD_TRY(read_rest(flags, options));
+  SYNOD_TRY_ASSIGN(options.tls, member_tls(flags.tls, own_environment()));
+  SYNOD_TRY(check_plaintext(flags.ip, options.tls, flags.allow_plaintext));
+  SYNOD_TRY(read_rest(flags, options));  // creates the work directory
   SYNOD_TRY_ASSIGN(options.guests, guests_from(flags.guests, given));
   options.guests.agents_path = mesos::agent_path;
-  SYNOD_TRY_ASSIGN(options.tls, member_tls(flags.tls, own_environment()));
   for (const auto& [name, value] : given) {
     options.flags[name] = zkclient::without_password(value);
   }

@@ -22,6 +22,7 @@
 #include "server/config/secrets_key.h"
 #include "server/config/timeout_file.h"
 #include "server/main/audit_file.h"
+#include "server/main/guest_flags.h"
 #include "server/session/session.h"
 
 namespace synod::cli {
@@ -176,6 +177,7 @@ int services_main(const std::vector<std::string>& arguments) {
   std::string hostname;
   std::int64_t port = 8080;
   std::string tls_file;
+  bool allow_plaintext = false;
   SchedulerPaths paths;
   services::NodeOptions options;
   Flags flags("services");
@@ -186,6 +188,7 @@ int services_main(const std::vector<std::string>& arguments) {
   flags.text("hostname=HOST", &hostname, "hostname to advertise (default: the address)");
   add_path_flags(flags, paths);
   add_tls_flag(flags, &tls_file);
+  add_plaintext_flag(flags, &allow_plaintext);
   MarathonFlags marathon;
   add_marathon_flags(flags, marathon);
   AuditFlags audit;
@@ -220,8 +223,8 @@ int services_main(const std::vector<std::string>& arguments) {
   }
   options.guests = *std::move(guests);
   auto tls = member_tls(tls_file, own_environment());
-  if (!tls) {
-    return fail("services", tls.error());
+  if (const Status safe = tls ? check_plaintext(ip, *tls, allow_plaintext) : tls.error(); !safe) {
+    return fail("services", safe.error());
   }
   options.tls = std::move(*tls);
   if (port < 0 || port > 65535 || dns_port < 0 || dns_port > 65535) {
@@ -235,9 +238,7 @@ int services_main(const std::vector<std::string>& arguments) {
   options.sentinel_environment = own_environment();
   // An agent of this machine tells its programs better addresses than we could.
   const bool is_local = options.tls.enabled() || ports::is_loopback({ip, 0});
-  if (is_local && !flags.given().contains("dns_port")) {
-    dns_port = 0;
-  }
+  dns_port = is_local && !flags.given().contains("dns_port") ? 0 : dns_port;
   return serve(std::move(options), paths, static_cast<std::uint16_t>(dns_port));
 }
 

@@ -2,8 +2,10 @@
 import shutil
 
 from machines.checks import demand, eventually
-from machines.manual import apps, ensemble
+from machines.manual import apps, ensemble, tls
+from machines.manual.page import Page
 from machines.rig import at_once
+from machines.router import LAPTOP
 from machines.software import make_package
 from namespaces import run
 
@@ -67,13 +69,39 @@ def own_name_on_loopback_is_reported(node):
     eventually(lambda: node.shell('journalctl | grep "resolves to 127.0.1.1.*quorumListenOnAllIPs=true"'), 20)
 
 
+def plaintext_needs_a_flag(node):
+    zk = 'zk://127.0.0.1:2181/mesos'
+    for server, port in (f'master --zk={zk}', 5050), (f'agent --master={zk}', 5051), (f'services --zk={zk}', 8080):
+        for ip in node.address, '0.0.0.0':
+            said = node.shell(f'timeout 10 synod {server} --ip={ip} --work_dir=/srv/plain', code=2)
+            demand('--allow_plaintext' in said, said)
+        node.shell('test ! -e /srv/plain')
+        node.shell(f'systemd-run --unit plain{port} synod {server} --ip={node.address} --work_dir=/srv/{port} '
+                   '--allow_plaintext')
+    node.shell('systemctl start synod-coordinator')
+    for port in 5050, 5051, 8080:
+        eventually(lambda: node.shell(f'ss -Hltn src {node.address}:{port} | grep .'))
+    node.shell('systemctl stop plain5050 plain5051 plain8080')
+
+    node.shell(f'cp /etc/synod/synod.conf .; echo SYNOD_IP={node.address} >>/etc/synod/synod.conf')
+    demand('SYNOD_ALLOW_PLAINTEXT' in (said := node.shell('dpkg --install synod_new.deb', code=1)), said)
+    node.shell('echo SYNOD_ALLOW_PLAINTEXT=true >>/etc/synod/synod.conf; dpkg --install synod_new.deb')
+    node.shell('systemctl start synod.target')
+    apps.runs_a_task(node)
+    node.shell('systemctl stop synod.target synod-agent synod-master synod-services synod-coordinator; '
+               'cp synod.conf /etc/synod/; rm -r /var/lib/synod/*/*')
+
+
 def servers_started_manually(rig, page, check):
-    ensemble.create(at_once(rig.boot, (1, 2, 3)))
+    at_once(rig.boot, (1, 2, 3, LAPTOP))
+    check('plaintext needs a flag', plaintext_needs_a_flag, rig[1])
+    ensemble.create(rig.nodes)
+    tls.create(rig, Page('tls'))
     for node in rig.nodes:
         page.type(node, 'ZK=')
         for server in ('master', 'agent', 'services'):
-            page.start(node, f'synod {server} ', ADDRESS=node.address)
-    apps.runs_a_task(rig[2], '--zk zk://h1:2181/mesos')
+            page.start(node, f'synod {server} ', ADDRESS=node.address, FILE=f'/etc/synod/tls/{node}.pem')
+    apps.runs_a_task(rig[2], '--zk zk://h1:2181/mesos --tls /etc/synod/tls/h2.pem')
     check('a coordinator says that its name resolves to loopback', own_name_on_loopback_is_reported, rig[3])
 
 
