@@ -124,6 +124,7 @@ def no_app_stops_for_a_silent_agent(cluster):
     """The agent falls silent while the move waits, and the master has not noticed when it goes on."""
     app, services = App(cluster, 'kept'), cluster.addresses('services')[0]
     app.has_started(1)
+    wait_for('the end of its deployment', lambda: not call(services, 'GET', '/v2/deployments'))
     call(services, 'PUT', '/v2/apps/kept', {'minAvailable': 1})
     target = agent_row(cluster, 'a2' if app.agent() == 'a1' else 'a1')
     route = '/synod/v1/volume-operations'
