@@ -126,10 +126,11 @@ def the_preflight_halts(rig, package):
     rig.synod('acl limit /shop host_paths+=/srv/logs')
     rig.apply({'id': '/shop/logger', 'cmd': 'sleep 600', 'instances': 0, 'container': {
         'docker': {'image': 'busybox'}, 'volumes': [{'hostPath': '/srv/logs', 'containerPath': '/logs'}]}})
-    halts('preflight.txt', '(5)')
+    halts('preflight.txt', '(6)')
     listed = rig[1].read('/var/lib/synod/preflight.txt')
     checked = rig.laptop.shell(f'dpkg-deb -x {package} new; new/usr/bin/synod cluster upgrade --check')
-    demand('/shop/logger' in listed and 'unlucky' in listed and listed.split() == checked.split(), listed + checked)
+    demand(all(word in listed for word in ('/shop/logger', 'unlucky', 'USER', 'VOLUME')), listed)
+    demand(listed.split() == checked.split(), listed + checked)
 
 
 def a_node_that_starts_no_task_goes_back(rig, node):
