@@ -383,6 +383,15 @@ Status add_setup(const Options& options, const Request& request, const ImageFile
   return add_container_files(options, request, directory, plan);
 }
 
+// Their ids, one in each line.
+std::string used_images(const ImageFiles& image, const Plan& plan) {
+  std::string ids = image.id;
+  for (const std::string& id : plan.volume_images) {
+    ids += "\n" + id;
+  }
+  return ids;
+}
+
 std::string prepared_mounts(const Options& options, const ImageFiles& image,
                             const Container& container, const PreparationPlace& place) {
   const json::Value whole = json::parse(image.config).value_or(json::Value());
@@ -466,11 +475,7 @@ Status add_image(const Options& options, const Request& request, const ImageFile
     container.persistent_owner = owner_on_host(container, bundle.user);
   }
   make_sources(container, directory, volumes, plan);
-  std::string images = image.id;
-  for (const std::string& id : plan.volume_images) {
-    images += "\n" + id;
-  }
-  plan.files.push_back({directory + "/image", images});
+  plan.files.push_back({directory + "/image", used_images(image, plan)});
   plan.files.push_back(
       {directory + "/hosts", hosts_text(container, host.hosts, options.network_prefix)});
   if (!container.hostname.empty()) {
@@ -487,10 +492,10 @@ Status add_image(const Options& options, const Request& request, const ImageFile
   add_config(directory, bundle.config, plan);
   const PreparationPlace place{request.key.container_id, options.work_dir, plan.sandbox,
                                options.program, volumes};
-  if (const std::string text = required + shared_name_files(plan) +
-                               prepared_mounts(options, image, container, place) + for_userns +
-                               apparmor_lines(options, host, container);
-      !text.empty()) {
+  const std::string text = required + shared_name_files(plan) +
+                           prepared_mounts(options, image, container, place) + for_userns +
+                           apparmor_lines(options, host, container);
+  if (!text.empty()) {
     plan.files.push_back({directory + "/prepare", text});
   }
   part_groups(options, plan);
