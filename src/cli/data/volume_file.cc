@@ -43,8 +43,7 @@ Bytes tar_header(const std::string& name, std::uint64_t size, std::int64_t modif
   archive_write_set_bytes_per_block(out.get(), 0);
   archive_write_open_memory(out.get(), header.data(), header.size(), &used);
   archive_write_header(out.get(), entry.get());
-  archive_write_fail(out.get());  // or it would add the content
-  return header.substr(0, used);
+  return header.substr(0, used);  // closing adds the content, but stops at the buffer's end
 }
 
 Result<TarEntry> parse_tar_header(ByteView bytes) {

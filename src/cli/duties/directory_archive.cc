@@ -127,7 +127,9 @@ class DirectoryArchive {
       : options_(options), sink_(sink) {}
   DirectoryArchive(const DirectoryArchive&) = delete;
   DirectoryArchive& operator=(const DirectoryArchive&) = delete;
-  ~DirectoryArchive() { archive_write_fail(writer_.get()); }  // or it would pad the open entry
+  // Closing pads the open entry, however large. archive_write_fail() would leak the writer's
+  // buffer.
+  ~DirectoryArchive() { is_abandoned_ = true; }
 
   Status write() {
     SYNOD_TRY(begin());
@@ -205,11 +207,15 @@ class DirectoryArchive {
     archive_write_set_bytes_per_block(out, 0);
     // Names are bytes, in no character set. Attributes are written as GNU tar reads them.
     SYNOD_TRY(checked(archive_write_set_options(out, "hdrcharset=BINARY,xattrheader=SCHILY"), out));
-    const auto append = [](archive*, void* piece, const void* bytes, std::size_t size) {
-      static_cast<Bytes*>(piece)->append(static_cast<const char*>(bytes), size);
+    const auto append = [](archive*, void* owner, const void* bytes, std::size_t size) {
+      auto& self = *static_cast<DirectoryArchive*>(owner);
+      if (self.is_abandoned_) {
+        return la_ssize_t{ARCHIVE_FATAL};
+      }
+      self.piece_.append(static_cast<const char*>(bytes), size);
       return static_cast<la_ssize_t>(size);
     };
-    SYNOD_TRY(checked(archive_write_open(out, &piece_, nullptr, append, nullptr), out));
+    SYNOD_TRY(checked(archive_write_open(out, this, nullptr, append, nullptr), out));
     Descriptor top(::open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!top.is_open() || ::fstat(top.get(), &facts_) != 0) {
       return machine::last_error(name_);
@@ -354,6 +360,7 @@ class DirectoryArchive {
   const ArchiveOptions options_;
   const EntrySink& sink_;
   Bytes piece_;
+  bool is_abandoned_ = false;
   Bytes buffer_ = Bytes(archive_block_size, '\0');
   std::unique_ptr<archive, decltype(&archive_write_free)> writer_{archive_write_new(),
                                                                   archive_write_free};
