@@ -119,12 +119,37 @@ def a_new_app_is_not_kept_from_it(rig):
     holds(rig, 'shop/own', 'one')
 
 
+def no_former_disk_hides_restored_files(rig):
+    """The disk goes aside with the replaced data, and is then mounted at its old place as after a reboot."""
+    disk, file = 'mount --bind /srv/inner /srv/outer/sub', '/data/sub/f'
+    rig.synod('acl limit /shop host_paths+=/srv/outer:own')
+    rig[2].shell(f'mkdir -p /srv/inner /srv/outer/sub; chmod -R 777 /srv/inner /srv/outer; {disk}')
+    rig.apply(on('h2', with_host_path('/shop/outer', '/srv/outer', cpus=0.05, mem=64)))
+    write(rig, 'shop/outer', 'one', file)
+    rig.synod('volume backup shop/outer outer.tar')
+    write(rig, 'shop/outer', 'two', file)
+    undo = re.search(r'synod volume restore .*--undo \w+', rig.synod('volume restore shop/outer outer.tar --yes'))[0]
+    holds(rig, 'shop/outer', 'one', file)
+    rig.synod('stop shop/outer')
+    rig[2].shell(f'umount /srv/outer@*/sub; {disk}')
+    has(rig.synod('volume backup shop/outer old.tar', code=1), '/srv/outer/sub is mounted over restored files')
+    rig.laptop.attempt('timeout 3 synod start shop/outer')
+    explains(rig, 'shop/outer', '/srv/outer/sub is mounted over restored files')
+    rig.synod('stop shop/outer')
+    rig[2].shell('umount /srv/outer/sub')
+    rig.laptop.shell(f'{undo} --yes')
+    rig.laptop.attempt('timeout 3 synod start shop/outer')
+    explains(rig, 'shop/outer', '/srv/outer/sub is not mounted')
+    rig[2].shell(disk)
+    holds(rig, 'shop/outer', 'two', file)
+
+
 def test(rig, check):
     rig.up(control=1, workers=1)
     set_up(rig)
     for part in (it_is_not_restored, the_bare_directory_is_not_backed_up, a_disk_within_a_disk_is_not_torn,
                  a_swap_that_fails_is_undone, a_file_of_the_task_is_no_copy, it_is_not_moved,
-                 a_new_app_is_not_kept_from_it):
+                 a_new_app_is_not_kept_from_it, no_former_disk_hides_restored_files):
         check(part.__name__.replace('_', ' '), part, rig)
 
 

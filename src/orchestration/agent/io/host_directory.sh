@@ -27,6 +27,26 @@ refuse_if_not_mounted() {
   done <"$2"
 }
 
+# $1 the path, $2 the note of its former mount points.
+refuse_if_mounted_again() {
+  [ ! -s "$2" ] || while IFS= read -r point; do
+    ! mountpoint -q -- "$point" ||
+      fail "$point is mounted over restored files of $1. If it has the files to use, delete $2 on this node"
+  done <"$2"
+}
+
+# $1 the path, $2 and $3 the suffixes of its former and its new data. File systems that were mounted
+# within have moved with the former data, but a reboot may mount them over the new. Can be repeated.
+swap_mount_notes() {
+  note=$(mount_note "$1")
+  [ -d "${note%/*}" ] || return 0
+  [ -e "$note.below$2" ] || { touch -- "$note.below" && mv -T -- "$note.below" "$note.below$2"; }
+  [ ! -e "$note.below$3" ] || mv -T -- "$note.below$3" "$note.below"
+  touch -- "$note.below" "$note.former"
+  sort -u -- "$note.former" "$note.below$2" | grep -vxFf "$note.below" >"$note.new" || true
+  sync -- "$note.new" && mv -T -- "$note.new" "$note.former" && sync -- "${note%/*}"
+}
+
 # $1 and $2 directories. Moves all entries but the copies that a restore keeps inside a mount point.
 move_data() {
   find "$1" -mindepth 1 -maxdepth 1 ! \( -name '.synod@set-aside-*' -type d -uid "$(id -u)" ! -perm /077 \) \
@@ -63,6 +83,7 @@ enter_parent() {
 # The same arguments. Afterwards the current directory is what is to be archived.
 enter_source() {
   refuse_if_not_mounted "$1" "$(mount_note "$1").below"
+  refuse_if_mounted_again "$1" "$(mount_note "$1").former"
   enter_parent "$1" "$2" ''
   [ -e "./$name" ] || fail "$1 does not exist on this node"
   if [ -d "./$name" ]; then
@@ -96,7 +117,7 @@ commit_directory() {
     rm -rf --one-file-system new && rmdir -- "../$staged"
     exit 1
   fi
-  rm -f -- "$(mount_note "$1").below"
+  swap_mount_notes "$1" "${4:-${3##*/}}" "${3##*/}.new" || exit
   if [ -n "$is_mount" ]; then
     mkdir old && move_data .. old && move_data new .. &&
       chown --reference=new .. && chmod --reference=new .. && rm -rf --one-file-system new && sync -f .

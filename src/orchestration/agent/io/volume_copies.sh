@@ -167,8 +167,7 @@ swap_directory() {
   fi
   sync -f .
   [ -n "$4" ] && [ -e "$kept" ] || return 0
-  # File systems that were mounted within have moved with the former data.
-  rm -f -- "$(mount_note "$1").below"
+  swap_mount_notes "$1" "$4" "$3"
   echo kept
 }
 
@@ -177,6 +176,6 @@ drop_directory() {
   [ -d "${1%/*}/" ] || return 0
   enter_copies "$1" "$2" '' "$3"
   refuse_if_mounted_below "$copy"
-  rm -rf --one-file-system -- ".synod$3" || exit
+  rm -rf --one-file-system -- ".synod$3" "$(mount_note "$1").below$3" || exit
   [ -n "$is_mount" ] || rm -rf --one-file-system -- "$copy"
 }

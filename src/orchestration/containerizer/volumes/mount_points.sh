@@ -1,7 +1,7 @@
 #!/bin/sh
 # A file system that is mounted late leaves a bare directory in the place of a task's data.
 # $1 a host path, $2 the note of the mount point below which it was last written. $2.below has the
-# mount points within the path.
+# mount points within the path, and $2.former those that went aside with the data of a restore.
 
 # $1 the note, $2 its lines.
 write_mount_note() {
@@ -39,5 +39,9 @@ require_mount() {
         refuse "$point is not mounted, and has the data of the host path $1. If the data has moved for good, delete $note on this node"
     done <"$note"
   done
+  [ ! -s "$2.former" ] || while IFS= read -r point; do
+    ! mountpoint -q -- "$point" ||
+      refuse "$point is mounted over restored files of the host path $1. Unmount it. If it has the files to use, delete $2.former on this node"
+  done <"$2.former"
   note_mount "$1" "$2" || refuse "the mount point of $1 cannot be recorded"
 }
