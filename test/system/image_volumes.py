@@ -104,11 +104,18 @@ def it_is_removed_with_its_app(rig):
     demand('f' not in rig.synod("exec top -- sh -c 'ls /data'").split(), '`volume rm` has left the data')
 
 
+def named(volume, name='/shop/kv', **more):
+    app = store(name, **more)
+    app['container']['docker']['parameters'] = [{'key': 'volume', 'value': volume}]
+    return app
+
+
+def rejection_of(rig, apps):
+    rig.laptop.write('/srv/edit.json', json.dumps(apps))
+    return ' '.join(rig.synod('apply /srv/edit.json', code=2, user='ann').split())
+
+
 def a_named_volume_takes_over_its_data(rig):
-    def named(volume):
-        app = store('/shop/kv')
-        app['container']['docker']['parameters'] = [{'key': 'volume', 'value': volume}]
-        return app
     rig.apply(store('/shop/kv'), user='ann')
     write(rig, 'shop/kv', 'one')
     rig.apply(named('kv:/data'), user='ann')
@@ -120,6 +127,50 @@ def a_named_volume_takes_over_its_data(rig):
     rig.apply(named('kv:/data'), user='ann')
     demand('f' not in rig.synod("exec shop/kv -- sh -c 'ls /data'").split(), 'the former data has returned')
     rig.synod('delete shop/kv')
+
+
+def no_rollback_returns_to_the_older_data(rig):
+    small = {'cpus': 0.05, 'mem': 64}
+    before, after = store('/shop/back', **small), named('newer:/data/', '/shop/back', **small)
+    rig.apply(before, user='ann')
+    write(rig, 'shop/back', 'one')
+    rig.apply(after, user='ann')
+    write(rig, 'shop/back', 'two')
+    has(rig.synod('rollback shop/back', code=2, user='ann'), 'would return to the older data')
+    holds(rig, 'shop/back', 'two')
+    advice = rejection_of(rig, before).split('`')[1]
+    rig.synod(f'delete shop/back; {advice}', user='ann')
+    rig.apply(before, user='ann')
+    holds(rig, 'shop/back', 'one')
+    write(rig, 'shop/back', 'three')
+    rig.apply(after, user='ann')
+    holds(rig, 'shop/back', 'three')
+    # Only the node knows of that edit once the app is deleted.
+    rig.synod('delete shop/back')
+    rig.laptop.write('/srv/back.json', json.dumps(before))
+    rig.laptop.attempt('timeout 3 synod apply /srv/back.json')
+    explains(rig, 'shop/back', 'the volume newer has newer data for /data')
+    rig.laptop.shell(advice)
+    holds(rig, 'shop/back', 'three')
+    rig.synod('delete shop/back')
+
+
+def a_shared_volume_hides_no_data(rig):
+    small = {'cpus': 0.05, 'mem': 64}
+    two = {**small, 'instances': 2, 'constraints': [['hostname', 'IS', 'h2']]}
+    rig.apply(store('/shop/two', **two), user='ann')
+    for number in 1, 2:
+        write(rig, f'shop/two.{number}', f'of{number}')
+    has(rejection_of(rig, named('newer:/data', '/shop/two', **two)), 'because it exists already')
+    said = rejection_of(rig, named('both:/data', '/shop/two', **two))
+    has(said, 'several instances would share it')
+    has(rejection_of(rig, [named('both:/data', '/shop/two', **two), named('both:/x', '/shop/side', **small)]),
+        '/shop/side may fill it first')
+    holds(rig, 'shop/two.2', 'of2')
+    rig.synod(f'stop shop/two; {said.split("`")[1]}', user='ann')
+    rig.apply(named('both:/data', '/shop/two', **two), user='ann')
+    holds(rig, 'shop/two.2', 'of1')
+    rig.synod('delete shop/two')
 
 
 def no_empty_mount_hides_it(rig):
@@ -253,6 +304,7 @@ def test(rig, check):
     rig.up(control=1, workers=1)
     for part in (it_outlives_every_change, it_moves_with_its_app, its_backup_fits_other_instances,
                  it_is_removed_with_its_app, a_named_volume_takes_over_its_data, no_empty_mount_hides_it,
+                 no_rollback_returns_to_the_older_data, a_shared_volume_hides_no_data,
                  a_service_waits_for_it, a_pod_keeps_its_data,
                  caches_and_runs_leave_nothing, interchangeable_instances_write_only_caches, a_late_mount_is_awaited,
                  replicas_wait_for_their_host_paths, all_data_is_listed):

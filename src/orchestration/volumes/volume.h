@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 namespace synod::volumes {
 
@@ -34,6 +35,7 @@ struct Claim {
   Kind kind = Kind::named;
   std::string name;  // of a bind mount its path; of a share its kernel module
   bool writes = true;
+  std::vector<std::string> targets = {};  // in the container: "/data"
 
   friend bool operator==(const Claim&, const Claim&) = default;
 };

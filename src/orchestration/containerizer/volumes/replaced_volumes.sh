@@ -9,7 +9,12 @@ replace_volume() {
   [ -d "$1/volumes/$2" ] || return 0
   note=$1/meta/volumes_replaced/$2
   if [ "$4" = "$1/volumes/$2" ]; then
-    [ ! -e "$note" ] || rm -f -- "$note"
+    [ -e "$note" ] || return 0
+    successor=$(cat -- "$note")
+    if [ "${successor%/*}" = "$1/volumes" ] && { [ -L "$successor" ] || has_files "$successor"; }; then
+      refuse "the volume ${successor##*/} has newer data for $5. Mount it there, or discard it: synod volume rm ${successor##*/} --agent ${node_name-} --yes"
+    fi
+    rm -f -- "$note"
     return 0
   fi
   # With the note, a replacement that its owner empties or removes stays empty.
@@ -18,7 +23,7 @@ replace_volume() {
   space=$(cat -- "$1/meta/volume_namespaces/$2" 2>/dev/null)
   [ -z "$3" ] || [ "${space:-$3}" = "$3" ] || return 0
   if has_files "$4"; then
-    mkdir -p -- "${note%/*}" && touch -- "$note" && sync -- "${note%/*}"
+    mkdir -p -- "${note%/*}" && printf '%s\n' "$4" >"$note" && sync -- "$note" "${note%/*}"
   elif [ -n "$6" ] && [ "${3:-$space}" = "$space" ]; then
     former_volumes="$former_volumes ${4##*/}=$2"
   else

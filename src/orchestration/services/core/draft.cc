@@ -5,6 +5,7 @@
 
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/storage/bindings.h"
+#include "orchestration/services/core/storage/replaced_volumes.h"
 #include "orchestration/services/core/words.h"
 
 namespace synod::services::core {
@@ -139,6 +140,9 @@ void Draft::judge_app(std::size_t index) {
     refuse(above);  // what it has already it may keep
   } else if (const std::string why = why_not_these_volumes(core_, app); !why.empty()) {
     refuse(why);
+  } else if (const std::string left = why_leaves_newest_data(core_, app, change_.apps);
+             !left.empty()) {
+    refuse(left);
   }
   look_for_lock(app.name, now != core_.apps_.end() && runs_the_same(app, now->second.app) &&
                               app.dependencies == now->second.app.dependencies &&

@@ -11,6 +11,7 @@
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/past.h"
 #include "orchestration/services/core/replacements/checks.h"
+#include "orchestration/services/core/storage/replaced_volumes.h"
 #include "orchestration/services/core/suspensions/suspensions.h"
 #include "orchestration/services/core/words.h"
 
@@ -424,7 +425,8 @@ std::optional<Instant> Core::fail_deployment(Entry& entry, const Cause& cause, I
                           (own == nullptr || !own->is_stable);
   const std::optional<App> target =
       may_revert ? last_stable_version(*this, entry.app.name) : std::nullopt;
-  if (target) {
+  const std::string obstacle = target ? why_leaves_newest_data(*this, *target, {}) : "";
+  if (target && obstacle.empty()) {
     effects.push_back(Note{entry.app.name, 0, "went_back",
                            "deployment failed (" + cause.message + "): rolling back to version " +
                                std::to_string(version_number(*target)),
@@ -432,8 +434,10 @@ std::optional<Instant> Core::fail_deployment(Entry& entry, const Cause& cause, I
     revert(entry, *target, cause, now);
     return now + deadline_respite;
   }
-  effects.push_back(
-      Note{entry.app.name, 0, "deployment_failed", "deployment failed: " + cause.message, "", ""});
+  effects.push_back(Note{entry.app.name, 0, "deployment_failed",
+                         "deployment failed: " + cause.message +
+                             (obstacle.empty() ? "" : "; it is not rolled back: " + obstacle),
+                         "", ""});
   mark_failed(entry, entry.app.configured_ms, cause, wall_ms(now));
   end_deployments(entry, DeploymentState::failed, cause, wall_ms(now));
   entry.status.is_stalled = cause.reason == reasons::progress_deadline_exceeded;

@@ -2,6 +2,7 @@
 
 #include <map>
 
+#include "orchestration/containerizer/confinement.h"
 #include "orchestration/containerizer/container.h"
 #include "orchestration/containerizer/parameters.h"
 #include "orchestration/services/core/eviction/at_most_once.h"
@@ -40,17 +41,19 @@ std::vector<volumes::Claim> claims_of(const core::App& app) {
   };
   std::vector<volumes::Claim> claims;
   std::map<std::pair<Kind, std::string>, std::size_t> positions;
-  const auto add = [&](Kind kind, const std::string& name, bool writes) {
+  const auto add = [&](Kind kind, const std::string& name, bool writes, const std::string& target) {
     const auto [at, is_new] = positions.try_emplace({kind, name}, claims.size());
     if (is_new) {
       claims.push_back({kind, name, false});
     }
     claims[at->second].writes |= writes;
+    claims[at->second].targets.push_back("/" + containerizer::path_below("/", target).value_or(""));
   };
   const json::Value described = json::parse(text).value_or({});
   for (const json::Value& volume : described["volumes"].items()) {
     if (const std::string path(volume["hostPath"].as_string()); path.starts_with('/')) {
-      add(kind_of_path(path), path, volume["mode"].as_string() != "RO");
+      add(kind_of_path(path), path, volume["mode"].as_string() != "RO",
+          std::string(volume["containerPath"].as_string()));
     }
   }
   containerizer::Container container;
@@ -64,16 +67,16 @@ std::vector<volumes::Claim> claims_of(const core::App& app) {
     if (!mount.tree) {
       add(mount.is_named && !is_disposable(app, mount.source) ? Kind::named
                                                               : kind_of_path(mount.source),
-          mount.source, !mount.read_only);
+          mount.source, !mount.read_only, mount.target);
     }
   }
   for (const containerizer::Mount& mount : container.anonymous_volumes) {
     if (is_service) {  // those of other apps end with their container
-      add(Kind::anonymous, "", !mount.read_only);
+      add(Kind::anonymous, "", !mount.read_only, mount.target);
     }
   }
   for (const containerizer::Share& share : container.shares) {
-    add(Kind::share, share.type == "cifs" ? "cifs" : "nfs", !share.read_only);
+    add(Kind::share, share.type == "cifs" ? "cifs" : "nfs", !share.read_only, share.target);
   }
   return claims;
 }

@@ -1,0 +1,17 @@
+// A named volume that is mounted at the path of an image's VOLUME starts as a copy of that data
+// (containerizer/volumes/replaced_volumes.h). A change is rejected, while the app still runs, if it
+// would leave the newest data behind on the way there or back.
+//
+// Source  docs/decisions/volumes.md.
+#pragma once
+
+#include <span>
+
+#include "orchestration/services/core/core.h"
+
+namespace synod::services::core {
+
+// Empty if it would not. `together`: all apps of the change.
+std::string why_leaves_newest_data(const Core& core, const App& app, std::span<const App> together);
+
+}  // namespace synod::services::core
