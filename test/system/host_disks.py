@@ -144,12 +144,43 @@ def no_former_disk_hides_restored_files(rig):
     holds(rig, 'shop/outer', 'two', file)
 
 
+def no_disk_of_a_moves_target_hides_it(rig):
+    disk, file = 'mount --bind /srv/blank /srv/moved/sub', '/data/sub/f'
+    rig.synod('acl limit /shop host_paths+=/srv/moved:own')
+    for node in rig[1], rig[2]:
+        node.shell(f'mkdir -p /srv/blank /srv/moved/sub; chmod -R 777 /srv/blank /srv/moved; {disk}')
+    app = with_host_path('/shop/moved', '/srv/moved', cpus=0.05, mem=64)
+    rig.apply(on('h2', app))
+    rig.apply({**app, 'constraints': []})
+    write(rig, 'shop/moved', 'one', file)
+    rig.synod('volume move shop/moved h1 --host-paths --yes; synod stop shop/moved')
+    rig[1].shell(f'umount /srv/moved@*/sub; {disk}')
+    rig.laptop.attempt('timeout 3 synod start shop/moved')
+    explains(rig, 'shop/moved', '/srv/moved/sub is mounted over restored files')
+    rig.synod('delete shop/moved')
+
+
+def no_disk_that_was_set_aside_is_awaited(rig):
+    file = '/data/x/sub/f'
+    rig.synod('acl limit /shop host_paths+=/srv/deep:own')
+    rig[2].shell('mkdir -p /srv/one/x/sub /srv/two /srv/deep; chmod -R 777 /srv/one /srv/two; '
+                 'mount --bind --make-private /srv/one /srv/deep; mount --bind /srv/two /srv/deep/x/sub')
+    rig.apply(on('h2', with_host_path('/shop/deep', '/srv/deep', cpus=0.05, mem=64)))
+    write(rig, 'shop/deep', 'one', file)
+    rig.synod('volume backup shop/deep deep.tar; synod volume restore shop/deep deep.tar --yes')
+    holds(rig, 'shop/deep', 'one', file)
+    rig[2].shell('umount /srv/deep/.synod@*/old/x/sub')
+    rig.synod('restart shop/deep')
+    holds(rig, 'shop/deep', 'one', file)
+
+
 def test(rig, check):
     rig.up(control=1, workers=1)
     set_up(rig)
     for part in (it_is_not_restored, the_bare_directory_is_not_backed_up, a_disk_within_a_disk_is_not_torn,
                  a_swap_that_fails_is_undone, a_file_of_the_task_is_no_copy, it_is_not_moved,
-                 a_new_app_is_not_kept_from_it, no_former_disk_hides_restored_files):
+                 a_new_app_is_not_kept_from_it, no_former_disk_hides_restored_files,
+                 no_disk_of_a_moves_target_hides_it, no_disk_that_was_set_aside_is_awaited):
         check(part.__name__.replace('_', ' '), part, rig)
 
 

@@ -35,12 +35,22 @@ refuse_if_mounted_again() {
   done <"$2"
 }
 
-# $1 the path, $2 and $3 the suffixes of its former and its new data. File systems that were mounted
-# within have moved with the former data, but a reboot may mount them over the new. Can be repeated.
+# The mount points below the directory $1, as they would be named below $2.
+mounts_below() {
+  findmnt --real --raw --noheadings --output TARGET | xargs -r -d '\n' printf '%b\n' |
+    while IFS= read -r one; do
+      case $one in "$1"/?*) printf '%s\n' "$2${one#"$1"}" ;; esac
+    done
+}
+
+# $1 the path, $2 and $3 the suffixes of its former and its new data, $4 where the former is. File
+# systems that were mounted within move with it, but a reboot may mount them over the new data.
+# Can be repeated.
 swap_mount_notes() {
   note=$(mount_note "$1")
-  [ -d "${note%/*}" ] || return 0
-  [ -e "$note.below$2" ] || { touch -- "$note.below" && mv -T -- "$note.below" "$note.below$2"; }
+  mkdir -p -- "${note%/*}"
+  [ -e "$note.below$2" ] ||
+    { mounts_below "$4" "$path" >>"$note.below" && mv -T -- "$note.below" "$note.below$2"; }
   [ ! -e "$note.below$3" ] || mv -T -- "$note.below$3" "$note.below"
   touch -- "$note.below" "$note.former"
   sort -u -- "$note.former" "$note.below$2" | grep -vxFf "$note.below" >"$note.new" || true
@@ -117,7 +127,7 @@ commit_directory() {
     rm -rf --one-file-system new && rmdir -- "../$staged"
     exit 1
   fi
-  swap_mount_notes "$1" "${4:-${3##*/}}" "${3##*/}.new" || exit
+  swap_mount_notes "$1" "${4:-${3##*/}}" "${3##*/}.new" "$path" || exit
   if [ -n "$is_mount" ]; then
     mkdir old && move_data .. old && move_data new .. &&
       chown --reference=new .. && chmod --reference=new .. && rm -rf --one-file-system new && sync -f .

@@ -167,7 +167,7 @@ swap_directory() {
   fi
   sync -f .
   [ -n "$4" ] && [ -e "$kept" ] || return 0
-  swap_mount_notes "$1" "$4" "$3"
+  swap_mount_notes "$1" "$4" "$3" "$(pwd -P)/${kept#./}"
   echo kept
 }
 

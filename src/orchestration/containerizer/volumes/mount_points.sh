@@ -12,12 +12,12 @@ write_mount_note() {
 }
 
 # $1 a directory, $2 the agent's work directory. The agent's own mounts come and go, as do those
-# without a disk or a file server.
+# without a disk or a file server, and those in data that a restore has set aside.
 mounts_within() {
   findmnt --real --raw --noheadings --output TARGET | xargs -r -d '\n' printf '%b\n' |
     while IFS= read -r one; do
       case $one in
-        "$2"/*) ;;
+        "$2"/* | "${1%/}"/.synod@set-aside-*) ;;
         "${1%/}"/?*) ! mountpoint -q -- "$one" || printf '%s\n' "$one" ;;
       esac
     done
