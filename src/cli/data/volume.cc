@@ -111,7 +111,10 @@ Status remove_by_name(Session& session, const Target& target, const VolumeFlags&
     }
     if (!instance.empty() && row["state"].as_string() != "missing") {
       return Error{ErrorCode::busy,
-                   fmt::format("{0} belongs to {1}: synod volume rm {1}", name, instance)};
+                   fmt::format("{} belongs to {}. {}", name, instance,
+                               name.contains(".anonymous.")
+                                   ? "Stop the app, and repeat this command"
+                                   : "To delete all its volumes: synod volume rm " + instance)};
     }
     const bool is_directory = row["type"].as_string() == "directory";
     if (is_directory || (flags.yes && row["path"].is_null())) {
