@@ -145,14 +145,46 @@ def no_rollback_returns_to_the_older_data(rig):
     write(rig, 'shop/back', 'three')
     rig.apply(after, user='ann')
     holds(rig, 'shop/back', 'three')
+    write(rig, 'shop/back', 'four')
     # Only the node knows of that edit once the app is deleted.
     rig.synod('delete shop/back')
     rig.laptop.write('/srv/back.json', json.dumps(before))
     rig.laptop.attempt('timeout 3 synod apply /srv/back.json')
     explains(rig, 'shop/back', 'the volume newer has newer data for /data')
-    rig.laptop.shell(advice)
-    holds(rig, 'shop/back', 'three')
+    rig.apply(after, user='ann')
+    holds(rig, 'shop/back', 'four')
+    former = next(row for row in rows_of(rig, 'shop/back') if '.anonymous.' in row['name'])
+    has(rig.synod(f'volume rm {former["name"]} --agent {former["agent"]} --yes', code=1), 'Stop the app')
+    rig.synod(f'delete shop/back; synod volume move newer {other_than(former["agent"])}')
+    rig.laptop.attempt('timeout 3 synod apply /srv/back.json')
+    explains(rig, 'shop/back', 'the volume newer has newer data for /data')
     rig.synod('delete shop/back')
+
+
+def a_version_that_never_started_is_rolled_back(rig):
+    small = {'cpus': 0.05, 'mem': 64, 'constraints': [['hostname', 'IS', 'h2']]}
+
+    def fails(app, why):
+        rig.laptop.write('/srv/try.json', json.dumps(app))
+        rig.laptop.attempt('timeout 3 synod apply /srv/try.json', 'ann')
+        explains(rig, 'shop/try', why)
+        rig.synod('rollback shop/try', user='ann')
+        holds(rig, 'shop/try', 'one')
+    rig.apply(named('taken:/data', '/pay/own', **small), user='pia')
+    write(rig, 'pay/own', 'of-pay')
+    rig.apply(store('/shop/try', **small), user='ann')
+    write(rig, 'shop/try', 'one')
+    rig.synod('volume backup shop/try try.tar')
+    fails(named('taken:/data', '/shop/try', **small), 'choose another name')
+    broken = named('unused:/data', '/shop/try', args=['/no/such'], **small)
+    del broken['cmd']
+    fails(broken, '/no/such')
+    rig.apply(named('used:/data', '/shop/try', **small), user='ann')
+    holds(rig, 'shop/try', 'one')
+    write(rig, 'shop/try', 'two')
+    rig.synod('volume restore shop/try try.tar --yes')
+    holds(rig, 'shop/try', 'one')
+    rig.synod('delete shop/try; synod delete pay/own')
 
 
 def a_shared_volume_hides_no_data(rig):
@@ -161,16 +193,32 @@ def a_shared_volume_hides_no_data(rig):
     rig.apply(store('/shop/two', **two), user='ann')
     for number in 1, 2:
         write(rig, f'shop/two.{number}', f'of{number}')
-    has(rejection_of(rig, named('newer:/data', '/shop/two', **two)), 'because it exists already')
+    has(rejection_of(rig, named('kv:/data', '/shop/two', **two)), 'because it exists already')
     said = rejection_of(rig, named('both:/data', '/shop/two', **two))
     has(said, 'several instances would share it')
     has(rejection_of(rig, [named('both:/data', '/shop/two', **two), named('both:/x', '/shop/side', **small)]),
         '/shop/side may fill it first')
     holds(rig, 'shop/two.2', 'of2')
-    rig.synod(f'stop shop/two; {said.split("`")[1]}', user='ann')
-    rig.apply(named('both:/data', '/shop/two', **two), user='ann')
+    rig.synod(f'delete shop/two; {said.split("`")[1]}', user='ann')
+    has(rejection_of(rig, named('both:/data', '/shop/two', **two)), 'a new instance may fill it first')
+    rig.apply(named('both:/data', '/shop/two', **two | {'instances': 1}), user='ann')
+    rig.synod('scale shop/two 2')
     holds(rig, 'shop/two.2', 'of1')
     rig.synod('delete shop/two')
+
+
+def no_rollback_leaves_a_host_path(rig):
+    def mounted(at):
+        app = store('/shop/hand', cpus=0.05, mem=64)
+        app['container']['volumes'] = [{'hostPath': '/srv/hand', 'containerPath': at, 'mode': 'RW'}]
+        return app
+    rig.synod('acl limit /shop host_paths+=/srv/hand:own')
+    rig.apply(mounted('/new'))
+    write(rig, 'shop/hand', 'one', '/data/f /new/f')
+    rig.apply(mounted('/data'))
+    write(rig, 'shop/hand', 'two')
+    has(rig.synod('rollback shop/hand', code=2), 'would return to the older data')
+    rig.synod('delete shop/hand')
 
 
 def no_empty_mount_hides_it(rig):
@@ -305,6 +353,7 @@ def test(rig, check):
     for part in (it_outlives_every_change, it_moves_with_its_app, its_backup_fits_other_instances,
                  it_is_removed_with_its_app, a_named_volume_takes_over_its_data, no_empty_mount_hides_it,
                  no_rollback_returns_to_the_older_data, a_shared_volume_hides_no_data,
+                 a_version_that_never_started_is_rolled_back, no_rollback_leaves_a_host_path,
                  a_service_waits_for_it, a_pod_keeps_its_data,
                  caches_and_runs_leave_nothing, interchangeable_instances_write_only_caches, a_late_mount_is_awaited,
                  replicas_wait_for_their_host_paths, all_data_is_listed):

@@ -72,7 +72,7 @@ ReplacedVolumes replaced_volumes(const Options& options, const json::Value& decl
     if (!mount.is_share) {
       lines.before_filling += line + (mount.is_filled && *innermost == path ? " copy\n" : "\n");
     }
-    lines.after_mounting += line + "\n";
+    lines.after_mounting += line + " mounted\n";
   }
   if (!lines.after_mounting.empty()) {
     const auto node = options.node_facts.find("node.hostname");

@@ -1,32 +1,59 @@
 #!/bin/sh
-# Part of a container's `prepare` (replaced_volumes.h).
+# Part of a container's `prepare` (replaced_volumes.h). A note has the path of the data with which the
+# instance has started in the place of an anonymous volume, after `left` once it has gone back.
 
 has_files() { [ -n "$(ls -A -I lost+found -- "$1" 2>/dev/null)" ]; }
 
+has_same_files() { diff -qr --no-dereference -- "$1" "$2" >/dev/null 2>&1; }
+
+# $1 the work directory, $2 a path. A replicated or moved volume has its files on another node.
+may_have_data() {
+  has_files "$2" || [ -L "$2" ] ||
+    [ -e "$1/meta/superseded/$(printf %s "${2#"$1"/}" | sha256sum | cut -d' ' -f1)" ]
+}
+
+note_successor() {
+  mkdir -p -- "${note%/*}" && printf '%s\n' "$1" >"$note" && sync -- "$note" "${note%/*}"
+}
+
 # $1 the work directory, $2 an anonymous volume, $3 the task's namespace, $4 what is mounted in the
-# volume's place, $5 that path in the container. $6 is set if fill_volume.sh can copy the data.
+# volume's place, $5 that path in the container. $6 is `copy` if fill_volume.sh can copy the data, and
+# `mounted` once nothing else can refuse that mount.
 replace_volume() {
-  [ -d "$1/volumes/$2" ] || return 0
-  note=$1/meta/volumes_replaced/$2
-  if [ "$4" = "$1/volumes/$2" ]; then
-    [ -e "$note" ] || return 0
-    successor=$(cat -- "$note")
-    if [ "${successor%/*}" = "$1/volumes" ] && { [ -L "$successor" ] || has_files "$successor"; }; then
-      refuse "the volume ${successor##*/} has newer data for $5. Mount it there, or discard it: synod volume rm ${successor##*/} --agent ${node_name-} --yes"
-    fi
-    rm -f -- "$note"
-    return 0
-  fi
-  # With the note, a replacement that its owner empties or removes stays empty.
-  [ ! -e "$note" ] && has_files "$1/volumes/$2" || return 0
+  original=$1/volumes/$2 note=$1/meta/volumes_replaced/$2
+  [ -d "$original" ] || return 0
   # Any framework can write the labels from which the name comes.
   space=$(cat -- "$1/meta/volume_namespaces/$2" 2>/dev/null)
   [ -z "$3" ] || [ "${space:-$3}" = "$3" ] || return 0
-  if has_files "$4"; then
-    mkdir -p -- "${note%/*}" && printf '%s\n' "$4" >"$note" && sync -- "$note" "${note%/*}"
-  elif [ -n "$6" ] && [ "${3:-$space}" = "$space" ]; then
+  successor=$(cat -- "$note" 2>/dev/null)
+  if [ -z "$successor" ] && [ "$4" = "$original" ]; then return 0; fi
+  has_files "$original" || { rm -f -- "$note" && return 0; }
+  discard="--agent ${node_name-} --yes"
+  case $successor in
+    '' | 'left '*) ;;
+    *)
+      if [ "$4" != "$original" ]; then
+        # A successor that its owner empties or removes stays empty.
+        [ "$6" != mounted ] || [ "$4" = "$successor" ] || ! has_files "$4" || note_successor "$4"
+      elif ! may_have_data "$1" "$successor" || has_same_files "$original" "$successor"; then
+        note_successor "left $successor"
+      elif [ "${successor%/*}" = "$1/volumes" ]; then
+        refuse "the volume ${successor##*/} has newer data for $5. Mount it there, or discard it: synod volume rm ${successor##*/} $discard"
+      else
+        refuse "$successor has newer data for $5. Mount it there, or empty it"
+      fi
+      return
+      ;;
+  esac
+  if [ "$4" = "$original" ]; then
+    return 0
+  elif [ "$successor" = "left $4" ] && has_files "$4" && ! has_same_files "$original" "$4"; then
+    refuse "${4##*/} has an older copy of the data at $5. Mount a volume of a new name, which starts as a copy"
+  elif has_files "$4"; then
+    [ "$6" != mounted ] || note_successor "$4"
+  elif [ "$6" = copy ] && [ "${3:-$space}" = "$space" ]; then
     former_volumes="$former_volumes ${4##*/}=$2"
   else
-    refuse "an empty mount would hide the data at $5. Mount it at another path first and copy the files, or stop the app and discard them: synod volume rm $2 --agent ${node_name-} --yes"
+    refuse "an empty mount would hide the data at $5. Mount it at another path first and copy the files, or stop the app and discard them: synod volume rm $2 $discard"
   fi
 }

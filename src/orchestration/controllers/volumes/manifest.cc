@@ -6,6 +6,7 @@
 #include "orchestration/controllers/volumes/other_writers.h"
 #include "orchestration/controllers/volumes/sites.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/replaced_volumes.h"
 #include "orchestration/services/records/volume_json.h"
 
 namespace synod::services::volume_ops {
@@ -21,6 +22,34 @@ const json::Value* saved_with(const std::vector<const json::Value*>& saved, cons
 // Of an anonymous volume: the part of its name that stands for its path in the container.
 std::string_view path_in_name(std::string_view name) {
   return name.substr(std::min(name.find(".anonymous."), name.size()));
+}
+
+// A backup from before a named volume took over an image's VOLUME has the data in that one.
+const json::Value* saved_predecessor(const Situation& situation, std::uint32_t number,
+                                     const AppVolume& volume) {
+  const auto entry = situation.core.apps().find(volumes::app_of(volume.mounted_by));
+  if (!volume.is(volumes::Kind::named) || entry == situation.core.apps().end()) {
+    return nullptr;
+  }
+  const std::vector<volumes::Claim>& claims = entry->second.app.claims;
+  const auto claim = std::ranges::find(claims, volume.name, &volumes::Claim::name);
+  const auto is_predecessor = [&](const json::Value& one) {
+    const std::string_view name = one["name"].as_string();
+    return claim != claims.end() &&
+           name.starts_with(core::as_word(volume.mounted_by) + ".anonymous.") &&
+           std::ranges::any_of(claim->targets, [name](const std::string& target) {
+             return core::is_volume_at(name, target);
+           });
+  };
+  for (const json::Value& saved : situation.request.manifest["instances"].items()) {
+    const json::Value::Array& all = saved["volumes"].items();
+    if (const auto found = std::ranges::find_if(all, is_predecessor);
+        found != all.end() &&
+        (situation.target.app.empty() || restored_as(situation.request, saved) == number)) {
+      return &*found;
+    }
+  }
+  return nullptr;
 }
 
 }  // namespace
@@ -63,6 +92,9 @@ const json::Value* saved_volume(const Situation& situation, std::uint32_t number
   }
   if (of_set != nullptr || of_name.size() == 1) {
     return of_set != nullptr ? of_set : of_name.front();
+  }
+  if (const json::Value* former = saved_predecessor(situation, number, volume)) {
+    return former;
   }
   // The backup may be of another instance or app, but gives none the data of a companion.
   for (const json::Value* one : of_kind) {

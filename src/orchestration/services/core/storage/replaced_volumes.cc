@@ -12,13 +12,11 @@
 namespace synod::services::core {
 namespace {
 
-// Their names end as mesos::VolumeLabels::anonymous_name() makes them.
 volumes::Catalog::Found image_volumes_at(const Core& core, const App& app,
                                          const std::string& target) {
-  const std::string end = fmt::format("-{:08x}", crc32c(0, target));
   volumes::Catalog::Found found = core.volumes().anonymous_of_app(app.name);
-  std::erase_if(found, [&end](const volumes::Volume* one) {
-    return !one->is_live() || !one->name.ends_with(end);
+  std::erase_if(found, [&target](const volumes::Volume* one) {
+    return !one->is_live() || !is_volume_at(one->name, target);
   });
   return found;
 }
@@ -32,17 +30,26 @@ bool has_mount_over(const App& app, const std::string& target) {
   });
 }
 
-// The named volumes that `app` writes to where `other` has no mount, each with that path.
-std::multimap<std::string, std::string> mounts_only_of(const App& app, const App& other) {
-  std::multimap<std::string, std::string> mounts;
+using Mount = std::pair<const volumes::Claim*, std::string>;  // with its path in the container
+
+// Those that `app` writes to where `other` has none.
+std::vector<Mount> mounts_only_of(const App& app, const App& other) {
+  std::vector<Mount> mounts;
   for (const volumes::Claim& claim : app.claims) {
     for (const std::string& target : claim.targets) {
-      if (claim.kind == volumes::Kind::named && claim.writes && !has_mount_over(other, target)) {
-        mounts.emplace(claim.name, target);
+      if (claim.writes && !has_mount_over(other, target)) {
+        mounts.emplace_back(&claim, target);
       }
     }
   }
   return mounts;
+}
+
+bool has_written_to(const Core& core, const App& app, const std::string& name) {
+  return core.volumes().replicated().contains({volume_namespace_of(app), name}) ||
+         std::ranges::any_of(live_copies(core, app, name), [&app](const volumes::Volume* one) {
+           return std::ranges::contains(one->users, app.name, volumes::app_of);
+         });
 }
 
 // The name of a node on which it may have data; empty if there is none.
@@ -83,7 +90,7 @@ std::string removal_of(const std::string& name, const std::string& node) {
 std::string why_is_no_copy(const Core& core, const App& app, const std::string& name,
                            const std::string& target, std::span<const App> together) {
   const volumes::Catalog::Found former = image_volumes_at(core, app, target);
-  if (former.empty()) {
+  if (former.empty() || has_written_to(core, app, name)) {
     return "";
   }
   const auto reason = [&](const std::string& cause, const volumes::Volume& discarded) {
@@ -99,6 +106,9 @@ std::string why_is_no_copy(const Core& core, const App& app, const std::string& 
     return reason("/" + other->name + " may fill it first. Add it to one app at a time",
                   *former.front());
   }
+  if (app.instances > former.size()) {
+    return reason("a new instance may fill it first. Add instances afterwards", *former.front());
+  }
   std::set<std::string> nodes;
   for (const volumes::Volume* one : former) {
     if (!nodes.insert(asks_for_replicas(app) ? "" : one->node.id).second) {
@@ -108,35 +118,46 @@ std::string why_is_no_copy(const Core& core, const App& app, const std::string& 
   return "";
 }
 
-std::string why_is_older(const Core& core, const App& app, const std::string& name,
+std::string why_is_older(const Core& core, const App& app, const volumes::Claim& claim,
                          const std::string& target) {
-  const std::string node = node_with_data(core, app, name);
+  const std::string node = node_with_data(core, app, claim.name);
   if (node.empty() || image_volumes_at(core, app, target).empty()) {
     return "";
   }
   return fmt::format(
-      "/{} would return to the older data in its image's VOLUME {}, which the volume {} has "
-      "replaced. Keep that mount. To discard the newer data, delete the app and {}",
-      app.name, target, name, removal_of(name, node));
+      "/{} would return to the older data in its image's VOLUME {}, which {} has replaced. Keep "
+      "that mount. To discard the newer data, delete the app and {}",
+      app.name, target, claim.name,
+      claim.kind == volumes::Kind::named ? removal_of(claim.name, node)
+                                         : "empty that directory on " + node);
 }
 
 }  // namespace
 
+// As mesos::VolumeLabels::anonymous_name() makes it.
+bool is_volume_at(std::string_view name, const std::string& target) {
+  return name.ends_with(fmt::format("-{:08x}", crc32c(0, target)));
+}
+
 std::string why_leaves_newest_data(const Core& core, const App& app,
                                    std::span<const App> together) {
-  const auto known = core.apps().find(app.name);
-  if (known == core.apps().end() || known->second.removed || !keeps_image_volumes(app) ||
-      core.volumes().anonymous_of_app(app.name).empty()) {
+  if (!keeps_image_volumes(app) || core.volumes().anonymous_of_app(app.name).empty()) {
     return "";
   }
-  const App& before = known->second.app;
-  for (const auto& [name, target] : mounts_only_of(app, before)) {
-    if (std::string why = why_is_no_copy(core, app, name, target, together); !why.empty()) {
+  const auto known = core.apps().find(app.name);
+  const App deleted;
+  const App& before =
+      known == core.apps().end() || known->second.removed ? deleted : known->second.app;
+  for (const auto& [claim, target] : mounts_only_of(app, before)) {
+    if (claim->kind != volumes::Kind::named) {
+      continue;
+    }
+    if (std::string why = why_is_no_copy(core, app, claim->name, target, together); !why.empty()) {
       return why;
     }
   }
-  for (const auto& [name, target] : mounts_only_of(before, app)) {
-    if (std::string why = why_is_older(core, app, name, target); !why.empty()) {
+  for (const auto& [claim, target] : mounts_only_of(before, app)) {
+    if (std::string why = why_is_older(core, app, *claim, target); !why.empty()) {
       return why;
     }
   }

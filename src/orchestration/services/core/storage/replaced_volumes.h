@@ -11,6 +11,9 @@
 
 namespace synod::services::core {
 
+// Whether that anonymous volume is the one of that path in the container.
+bool is_volume_at(std::string_view name, const std::string& target);
+
 // Empty if it would not. `together`: all apps of the change.
 std::string why_leaves_newest_data(const Core& core, const App& app, std::span<const App> together);
 
