@@ -410,8 +410,6 @@ set_tests_properties(system_volumes PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_task_confinement 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/task_confinement.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_task_confinement PROPERTIES SKIP_RETURN_CODE 77)
-synod_system_test(system_task_hardening 240 ${system}
-  "${CMAKE_CURRENT_SOURCE_DIR}/system/task_hardening.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_local_users 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/local_users.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_local_users PROPERTIES SKIP_RETURN_CODE 77)

@@ -92,7 +92,7 @@ class Together(Year):
     @staticmethod
     def prepare_agent(node: Host, flags: str = '') -> None:
         node.shell('useradd --uid 2000 pay')  # Spark needs an account
-        node.shell(f'echo SYNOD_AGENT_FLAGS=\\"--task_hardening=on {flags}\\" '
+        node.shell(f'echo SYNOD_AGENT_FLAGS=\\"{flags}\\" '
                    '>>/etc/synod/synod.conf; systemctl try-restart synod-agent')
 
     # ---- the steps

@@ -8,7 +8,7 @@ import sys
 
 from machines import sandbox, sftp_server
 from machines.checks import demand, eventually
-from namespace_disks import WORK_DIR, with_volume
+from namespace_disks import with_volume
 from namespace_state import Team, says, teams
 
 
@@ -146,9 +146,6 @@ def audit(rig):
 
 
 def opt_in(rig):
-    demand('--disk_guard' not in rig.laptop.attempt('synod doctor').stdout, 'a new node must opt in')
-    rig[1].shell(f'rm {WORK_DIR}/meta/disk_guard; systemctl restart synod-agent')
-    says(rig, 'doctor', '--disk_guard=on')
     says(rig, 'doctor', 'synod ingress enable --keys=chosen')
 
 
@@ -165,7 +162,7 @@ def test(rig, check):
     check('so have their finished operations', project_operations, rig)
     check('empty groups count as definitions', groups, rig)
     check("another namespace's audit entries survive a restart", audit, rig)
-    check('doctor tells an older node how to opt in', opt_in, rig)
+    check('doctor tells how to keep certificate keys on the ingress nodes', opt_in, rig)
 
 
 if __name__ == '__main__':

@@ -377,15 +377,15 @@ class Confinement(Company):
         wait_for('an old network or its own to go', lambda: not {own, 'synod-old'} <= set(os.listdir('/run/netns')))
         demand({foreign, 'synod-old'} <= set(os.listdir('/run/netns')), f'left: {os.listdir("/run/netns")}')
 
-    def an_agent_of_an_earlier_release_starts_tasks_as_before(self) -> None:
-        demand('task_hardening' not in self.notices(), self.notices())
+    def an_agent_of_an_earlier_release_protects_like_a_new_one(self) -> None:
         for setting in 'task_hardening', 'disk_guard':
-            os.remove(f'{self.work_dir}/meta/{setting}')
+            with open(f'{self.work_dir}/meta/{setting}', encoding='utf-8') as stored:
+                demand(stored.read() == 'on\n', f'a rollback to 0.8.0 would turn {setting} off')
+            os.remove(stored.name)
         self.restart_agent()
-        demand('--task_hardening=on' in self.notices(), f'status: {self.notices()}')
-        said = self.in_image('earlier', 'echo $(id -g) $(grep Seccomp: /proc/self/status)',
-                             self.boxed(security_opt='seccomp=unconfined'))
-        demand('0 Seccomp: 0' in said, said)
+        said = self.in_image('earlier', 'echo $(id -g) $(grep Seccomp: /proc/self/status)')
+        demand('Seccomp: 2' in said and ' 0 Seccomp' not in f' {said}', said)
+        demand(os.path.exists(f'{self.work_dir}/meta/disk_guard'), 'the disk is not guarded')
 
 
 def checks_of(story: Confinement) -> list[Any]:

@@ -39,7 +39,6 @@ void examine_agent(Session& session, const ClusterView& view, const json::Value&
   server.version = (*node)["version"].as_string();
   server.agent_id = agent["id"].as_string();
   server.is_root = (*node)["is_root"].as_bool();
-  server.has_disk_guard = (*node)["disk_guard"].as_bool();
   server.descriptors_max = (*node)["descriptors_max"].as_int(INT64_MAX);
   server.clock_offset_ms = (*node)["now_at_ms"].as_int() - (before + after) / 2;
   server.clock_error_ms = (after - before) / 2;

@@ -300,16 +300,6 @@ class Checklist {
     if (facts_.rights["state"].as_string() != "on") {
       return;
     }
-    std::vector<std::string> unguarded;
-    for (const ServerFacts& one : facts_.agents) {
-      if (!one.has_disk_guard) {
-        unguarded.push_back(one.name);
-      }
-    }
-    if (!unguarded.empty()) {
-      add("quota", "one namespace can fill the disk of " + first_few(unguarded) +
-                       "; to prevent that, restart the agent with --disk_guard=on");
-    }
     if (facts_.ingress["keys"].as_string() == "all" && facts_.nodes["managed"].as_bool()) {
       add("ingress",
           "any node can fetch the private keys of ingress certificates; to limit that: synod "

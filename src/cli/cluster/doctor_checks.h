@@ -27,7 +27,6 @@ struct ServerFacts {
   std::string agent_id = {};
   bool is_root = true;  // otherwise an agent runs all tasks as its own user
   std::optional<EtcdUsage> etcd = {};
-  bool has_disk_guard = true;
 };
 
 struct DoctorFacts {

@@ -40,6 +40,33 @@ Result<json::Value> ask_scheduler(Session& session, const Target& target, http::
   return json::parse(answer.body, {.size_bytes_max = answer.body.size(), .values_max = SIZE_MAX});
 }
 
+// Nodes that 0.7.0 or earlier set up may lack these protections.
+std::vector<DefaultChange> changes_for_old_nodes(Session& session, const Target& target) {
+  std::vector<DefaultChange> changes;
+  const json::Value open = ask_master(session, target, "/synod/v1/notices").value_or({});
+  for (const json::Value& notice : open["notices"].items()) {
+    if (notice["id"].as_string() == "task_hardening") {
+      changes.push_back({fmt::format(
+          "{}. From their next start on they will be hardened (docs/task-isolation.md)",
+          notice["text"].as_string())});
+    }
+  }
+  const json::Value cluster = ask_master(session, target, "/synod/v1/cluster").value_or({});
+  for (const json::Value& agent : cluster["agents"].items()) {
+    const auto node =
+        session.get(std::string(cluster["leader"]["address"].as_string()),
+                    fmt::format("/synod/v1/agents/{}/synod/v1/node", agent["id"].as_string()));
+    if (node && !(*node)["disk_guard"].as_bool()) {
+      changes.push_back({fmt::format(
+          "{}, like all other nodes, will get the disk guard: with access control it stops a "
+          "namespace that fills the disk, and tasks have no io_uring (docs/quotas.md)",
+          agent["name"].as_string())});
+      break;
+    }
+  }
+  return changes;
+}
+
 // None once every node has this release.
 Result<std::vector<DefaultChange>> changed_defaults(Session& session, const Target& target) {
   SYNOD_TRY_ASSIGN(
@@ -60,6 +87,7 @@ Result<std::vector<DefaultChange>> changed_defaults(Session& session, const Targ
   changes.append_range(changes_for_networks(apps["apps"]));
   changes.append_range(changes_for_temporary_paths(apps["apps"]));
   changes.append_range(changes_for_coordinators(read_state_quotas(session, target)));
+  changes.append_range(changes_for_old_nodes(session, target));
   request.target = "/v1/jobs?embed=schedules";
   SYNOD_TRY_ASSIGN(const json::Value jobs, ask_scheduler(session, target, request));
   for (const json::Value& job : jobs.items()) {

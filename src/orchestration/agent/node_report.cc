@@ -97,7 +97,7 @@ void Node::subscribe() {
   if (!options_.is_root || !options_.switch_user) {
     message->set_one_user(options_.own_user);
   }
-  message->set_task_hardening(options_.task_hardening);
+  message->set_task_hardening(true);  // for masters of 0.8.0
   if (core_->master()) {
     set_identity(*core_->master(), message->mutable_highest_seen());
   }

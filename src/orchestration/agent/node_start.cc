@@ -299,7 +299,6 @@ containerizer::Options Node::containerizer_options(const containerizer::Cgroups&
   made.revocable_cpu_low_priority = options_.oversubscription.cpu_low_priority;
   made.switch_user = options_.switch_user;
   made.is_root = options_.is_root;
-  made.hardening = options_.task_hardening;
   made.own_user = options_.own_user;
   made.agent_endpoint = to_string(advertised_);
   made.executor_socket = options_.executor_socket;

@@ -224,8 +224,8 @@ std::vector<std::string> usable_capabilities(const access::Walls& walls,
 }
 
 // Whoever runs as their namespace's user finds no way to another one in the image.
-Status choose_user(const Options& options, const Request& request, const HostFiles& host,
-                   Plan& plan, Surroundings& around) {
+Status choose_user(const Request& request, const HostFiles& host, Plan& plan,
+                   Surroundings& around) {
   Container& container = *plan.container;
   access::Walls walls;
   if (!request.walls.empty()) {
@@ -248,7 +248,7 @@ Status choose_user(const Options& options, const Request& request, const HostFil
     return {};
   }
   SYNOD_TRY_ASSIGN(User user, find_user(plan.sandbox_owner, host.passwd, host.group));
-  if (options.hardening && user.gid == 0) {
+  if (user.gid == 0) {
     user.gid = user.uid;  // a number that passwd does not have, as without an image
   }
   around.user = user;
@@ -320,8 +320,7 @@ std::string fallback_warning(const HostFiles& host, const Plan& plan) {
 }
 
 // Lines of its preparation. A container that was given what the profile denies has none.
-std::string apparmor_lines(const Options& options, const HostFiles& host,
-                           const Container& container) {
+std::string apparmor_lines(const HostFiles& host, const Container& container) {
   const auto mounts = [](const std::string& name) { return name == "SYS_ADMIN" || name == "ALL"; };
   const bool is_exempt =
       container.skips_apparmor || container.privileged || container.share_pid ||
@@ -329,9 +328,8 @@ std::string apparmor_lines(const Options& options, const HostFiles& host,
       !container.seccomp_profile.empty() ||
       std::ranges::any_of(container.capabilities_added, mounts) ||
       (container.capabilities && std::ranges::any_of(*container.capabilities, mounts));
-  return host.has_apparmor && options.hardening && !is_exempt
-             ? std::string(apparmor_sh) + "apply_apparmor_profile\n"
-             : "";
+  return host.has_apparmor && !is_exempt ? std::string(apparmor_sh) + "apply_apparmor_profile\n"
+                                         : "";
 }
 
 // For connect_script. It travels as a label.
@@ -449,13 +447,12 @@ Status add_image(const Options& options, const Request& request, const ImageFile
       is_command ? told_to_task(options, request) : told_to_executor(options, plan);
   around.capabilities = options.capabilities;
   around.terminal = plan.terminal;
-  around.hardening = options.hardening;
   around.kernel = host.kernel;
   if (!container.seccomp_profile.empty()) {
     around.seccomp_profile = options.seccomp_profiles.at(container.seccomp_profile);
   }
   container.id_map = host.why_no_userns.empty() ? wanted_id_map(plan, image, host) : std::nullopt;
-  SYNOD_TRY(choose_user(options, request, host, plan, around));
+  SYNOD_TRY(choose_user(request, host, plan, around));
   const v1::CommandInfo& command =
       is_command ? request.tasks.front().command() : request.executor.command();
   const mesos::VolumeLabels volumes =
@@ -494,7 +491,7 @@ Status add_image(const Options& options, const Request& request, const ImageFile
                                options.program, volumes};
   const std::string text = required + shared_name_files(plan) +
                            prepared_mounts(options, image, container, place) + for_userns +
-                           apparmor_lines(options, host, container);
+                           apparmor_lines(host, container);
   if (!text.empty()) {
     plan.files.push_back({directory + "/prepare", text});
   }

@@ -157,7 +157,7 @@ Result<std::vector<std::string>> capabilities_of(const Container& container,
     wanted = {container.capabilities->begin(), container.capabilities->end()};
   }
   for (const std::string& name : container.capabilities_dropped) {
-    if (around.hardening && name != "ALL" && !known.contains(name)) {
+    if (name != "ALL" && !known.contains(name)) {
       return Error{ErrorCode::invalid_argument, "there is no capability " + name + " to drop"};
     }
     name == "ALL" ? wanted.clear() : static_cast<void>(wanted.erase(name));
@@ -201,9 +201,9 @@ Json capability_sets(const std::vector<std::string>& bounding, const Surrounding
   return Json::object({{"bounding", strings(bounding)}, {"effective", list}, {"permitted", list}});
 }
 
-bool has_seccomp(const Container& container, const Surroundings& around) {
+bool has_seccomp(const Container& container) {
   return container.seccomp == Container::Seccomp::unspecified
-             ? around.hardening && !container.privileged
+             ? !container.privileged
              : container.seccomp == Container::Seccomp::on;
 }
 
@@ -508,7 +508,7 @@ Result<Bundle> make_bundle(const Container& container, const v1::CommandInfo& co
     SYNOD_TRY_ASSIGN(Json named,
                      named_seccomp_profile(around.seccomp_profile, capabilities, around.kernel));
     kernel.set("seccomp", std::move(named));
-  } else if (has_seccomp(container, around)) {
+  } else if (has_seccomp(container)) {
     kernel.set("seccomp", seccomp_profile(capabilities));
   }
   Json made =

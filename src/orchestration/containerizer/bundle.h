@@ -50,7 +50,6 @@ struct Surroundings {
   std::uint64_t capabilities = ~0ULL;
   // Of its capabilities those that a program file of the image may claim; nullopt: all.
   std::optional<std::vector<std::string>> usable_capabilities;
-  bool hardening = true;        // Options::hardening
   std::string seccomp_profile;  // the text of the one that the container names
   std::string kernel;
 };

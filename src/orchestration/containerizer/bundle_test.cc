@@ -224,17 +224,6 @@ TEST(Bundle, a_misspelt_capability_is_not_silently_kept) {
   EXPECT_EQ(made.error().message, "there is no capability NETRAW to drop");
 }
 
-TEST(Bundle, without_hardening_only_a_task_that_asks_gets_seccomp) {
-  Surroundings around;
-  around.hardening = false;
-  EXPECT_EQ(bundle(docker, RUN, "{}", around)->at_path("linux.seccomp"), nullptr);
-  const auto asks = bundle(
-      R"({"type":"DOCKER","docker":{"image":"a"},"linux_info":{"seccomp":{"unconfined":false}}})",
-      RUN, "{}", around);
-  ASSERT_TRUE(asks);
-  EXPECT_NE(asks->at_path("linux.seccomp"), nullptr);
-}
-
 TEST(Bundle, a_user_of_this_machine_stands_above_the_images) {
   Surroundings around;
   around.user = User{1000, 1000, {}, ""};

@@ -67,7 +67,7 @@ std::optional<std::string> link_beyond(const access::Walls& walls,
 
 Status add_private_view(const Options& options, const Request& request, Plan& plan) {
   const auto walls = access::walls_from(request.walls);
-  if (!options.hardening || plan.container || plan.sandbox_owner.empty() || !walls || walls->root ||
+  if (request.is_running || plan.container || plan.sandbox_owner.empty() || !walls || walls->root ||
       walls->privileged) {
     return {};
   }

@@ -10,8 +10,7 @@ namespace synod::containerizer {
 
 struct Request;
 
-// The first such field, by name. Earlier releases accepted these, so only an agent with
-// Options::hardening rejects them.
+// The first such field, by name.
 std::optional<std::string> ignored_field(const Request& request);
 
 }  // namespace synod::containerizer

@@ -3,7 +3,6 @@
 //   <work_dir>/
 //     meta/journal/                         what the agent must not forget
 //     meta/endpoint                         "ip:port" that executors of any life connect to
-//     meta/task_hardening                   "on" or "off"
 //     meta/volume_namespaces/NAME           the namespace that a named volume belongs to
 //     sockets/agent.sock                    where executors may connect, too
 //     slaves/<agent>/frameworks/<framework>/executors/<executor>/runs/<container>/   the sandbox

@@ -128,19 +128,19 @@ Result<std::string, Refusal> user_for(const Options& options, const Request& req
     return Refusal{false, "the tasks of " + walls->place + " have no Unix user yet; try again",
                    true};
   }
-  if (auto why = why_beyond(*walls, named, container, options.hardening)) {
-    if (command.user().empty() && !why_beyond(*walls, "", container, options.hardening)) {
+  if (auto why = request.is_running ? std::nullopt : why_beyond(*walls, named, container)) {
+    if (command.user().empty() && !why_beyond(*walls, "", container)) {
       why = "the framework names the user " + named + ": name none, or " + walls->user +
             " (for Spark, in SPARK_USER). Otherwise " + *why;
     }
     return Refusal{false, *std::move(why), true};
   }
-  if (options.hardening && options.is_root && !options.switch_user && !walls->root) {
+  if (!request.is_running && options.is_root && !options.switch_user && !walls->root) {
     return Refusal{false,
                    "this agent runs every task as root (--switch_user=false), which tasks of " +
                        access::top_of(walls->place) + " may not be"};
   }
-  if (container != nullptr && (options.hardening || !walls->root)) {
+  if (container != nullptr) {
     confine_host_paths(*walls, container);
   }
   if (container != nullptr) {
@@ -690,7 +690,7 @@ void add_inherited(const Options& options, const Request& request, Plan& plan) {
   }
 }
 
-std::optional<Refusal> refusal_of_messages(const Options& options, const Request& request) {
+std::optional<Refusal> refusal_of_messages(const Request& request) {
   if (const auto error = invalid(request)) {
     return Refusal{true, *error};
   }
@@ -702,7 +702,7 @@ std::optional<Refusal> refusal_of_messages(const Options& options, const Request
       return Refusal{false, *why};
     }
   }
-  if (const auto field = options.hardening ? ignored_field(request) : std::nullopt) {
+  if (const auto field = request.is_running ? std::nullopt : ignored_field(request)) {
     return Refusal{false, *field + " is not supported by this agent"};
   }
   return std::nullopt;
@@ -711,7 +711,7 @@ std::optional<Refusal> refusal_of_messages(const Options& options, const Request
 }  // namespace
 
 Result<Plan, Refusal> plan(const Options& options, const Request& request) {
-  if (auto refusal = refusal_of_messages(options, request)) {
+  if (auto refusal = refusal_of_messages(request)) {
     return *std::move(refusal);
   }
   const bool is_command = request.kind == RunKind::command && !request.tasks.empty();

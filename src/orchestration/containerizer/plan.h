@@ -44,9 +44,6 @@ struct Options {
   // Run commands as their framework wishes; needs root. Otherwise everything runs as `own_user`.
   bool switch_user = true;
   bool is_root = false;
-  // The restrictions that would stop tasks which an earlier release ran: seccomp, a group other
-  // than root's, and what docs/task-isolation.md lists with them.
-  bool hardening = true;
   std::string own_user;
   std::string agent_endpoint;        // ip:port
   std::string executor_socket = {};  // where the agent hears executors, too; empty: nowhere
@@ -93,6 +90,7 @@ struct Request {
   const std::vector<::mesos::v1::TaskInfo>& tasks;  // those known at the launch
   std::string walls = {};  // what its place allows it (platform/access/limits.h); "": everything
   std::vector<VolumePath> group_volumes = {};  // the persistent ones of all tasks of its group
+  bool is_running = false;  // it was admitted, perhaps by the rules of an earlier release
 };
 
 // Why not. `invalid`: no agent could run it as it is written. `is_beyond`: its place does not allow

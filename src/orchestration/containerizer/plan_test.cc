@@ -421,14 +421,14 @@ TEST(Plan, tasks_of_a_group_share_none_of_the_agents_own_names) {
   volume.mutable_source()->set_type(v1::Volume::Source::SANDBOX_PATH);
   auto& source = *volume.mutable_source()->mutable_sandbox_path();
   source.set_type(v1::Volume::Source::SandboxPath::PARENT);
+  Request request{{"a1", "f1", "e", "c1", "c0"},
+                  RunKind::command,
+                  world.framework,
+                  world.executor,
+                  world.tasks};
   const auto is_planned = [&](const char* path) {
     source.set_path(path);
-    return plan(world.options, {{"a1", "f1", "e", "c1", "c0"},
-                                RunKind::command,
-                                world.framework,
-                                world.executor,
-                                world.tasks})
-        .has_value();
+    return plan(world.options, request).has_value();
   };
   EXPECT_TRUE(is_planned("a/b"));
   for (const char* path : {".synod", "./.synod/network", "containers/c2", "a/../..", "/a"}) {
@@ -436,8 +436,8 @@ TEST(Plan, tasks_of_a_group_share_none_of_the_agents_own_names) {
   }
   volume.set_mode(v1::Volume::RO);
   EXPECT_FALSE(is_planned("a/b")) << "a link cannot be read-only";
-  world.options.hardening = false;
-  EXPECT_TRUE(is_planned("a/b")) << "as an earlier release did";
+  request.is_running = true;
+  EXPECT_TRUE(is_planned("a/b")) << "an earlier release started it";
 }
 
 TEST(Plan, an_agent_that_does_not_switch_users_runs_no_team_as_root) {

@@ -147,9 +147,9 @@ Status enter_container(const Options& options, const Request& task, const Sessio
 Result<ports::ProcessSpec> plan_session(const Options& options, const Request& task,
                                         const SessionWish& wish) {
   SYNOD_TRY(check_wish(wish.command));
-  Options as_started = options;
-  as_started.hardening = false;  // it runs already, perhaps since before that was turned on
-  auto of_task = plan(as_started, task);
+  Request running = task;
+  running.is_running = true;
+  auto of_task = plan(options, running);
   if (!of_task) {
     return Error{ErrorCode::unsupported, of_task.error().message};
   }

@@ -179,7 +179,7 @@ Container::Userns userns_within(const Walls& walls, const std::string& user,
 }
 
 std::optional<std::string> why_beyond(const Walls& walls, const std::string& user,
-                                      const Container* container, bool hardening) {
+                                      const Container* container) {
   if (container == nullptr) {
     return user_beyond(walls, user, false);
   }
@@ -187,7 +187,7 @@ std::optional<std::string> why_beyond(const Walls& walls, const std::string& use
                  ? identity_beyond(walls, user, *container)
                  : std::nullopt;
   why = why ? why : privilege_beyond(walls, *container);
-  why = why || !hardening ? why : hardening_beyond(walls, *container);
+  why = why ? why : hardening_beyond(walls, *container);
   why = why ? why : image_beyond(walls, container->image);
   for (const ContentNeed& need : container->objects) {
     why = why ? why : object_beyond(walls, need.object);

@@ -14,9 +14,8 @@ namespace synod::containerizer {
 
 // `user`: whom it names to run as; "": nobody. `container`: nullptr: it has none. The answer is a
 // sentence that says what is missing and who can help.
-// `hardening`: Options::hardening.
 std::optional<std::string> why_beyond(const access::Walls& walls, const std::string& user,
-                                      const Container* container, bool hardening = true);
+                                      const Container* container);
 
 // Whether it runs in a user namespace.
 Container::Userns userns_within(const access::Walls& walls, const std::string& user,

@@ -85,7 +85,6 @@ TEST(Walls, TakingHardeningBackNeedsALimit) {
   for (const Container* container : {&unconfined, &with_pids, &with_ipc, &real_time}) {
     EXPECT_TRUE(why_beyond(shop(), "", container));
     EXPECT_FALSE(why_beyond(privileged, "", container));
-    EXPECT_FALSE(why_beyond(shop(), "", container, false)) << "as an earlier release did";
   }
 }
 

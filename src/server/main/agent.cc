@@ -180,9 +180,7 @@ void add_flags(Flags& flags, AgentFlags& given) {
   add_sandbox_flags(flags, given);
   add_oversubscription_flags(flags, given);
   flags.toggle("switch_user", &options.switch_user, "run tasks as their framework's user");
-  flags.text("task_hardening=on|off", &given.remembered.task_hardening, task_hardening_help);
   flags.text("firewall_bypass=on|off", &given.remembered.firewall_bypass, firewall_bypass_help);
-  flags.text("disk_guard=on|off", &given.remembered.disk_guard, disk_guard_help);
   flags.text("executor_environment_variables=JSON", &given.executor_environment_variables,
              "JSON object of environment variables for every executor");
   flags.duration("executor_registration_timeout", &options.executor_registration_timeout,

@@ -66,6 +66,13 @@ Result<bool> decide_flag(ports::Disk& disk, const std::string& work_dir, const s
   return wanted == "on";
 }
 
+// A full disk must not keep the agent from starting.
+void write_on(ports::Disk& disk, const std::string& path) {
+  if (ports::read_file(disk, path, 16).value_or("") != "on\n") {
+    static_cast<void>(ports::write_file_atomically(disk, path, "on\n"));
+  }
+}
+
 // This release would not start such a member, and the cluster would lose its quorum.
 Status check_no_adopted_member(ports::Disk& disk, const std::string& work_dir) {
   constexpr std::size_t file_size_max = 1 << 16;
@@ -97,12 +104,16 @@ Status prepare_work_dir(ports::Disk& disk, const RememberedFlags& flags, agent::
   close_directories(disk, *options);
   machine::distrust_below(containerizer::sandboxes_directory(options->work_dir));
   machine::distrust_below(cache);
-  SYNOD_TRY_ASSIGN(options->task_hardening,
-                   decide_flag(disk, options->work_dir, "task_hardening", flags.task_hardening));
   SYNOD_TRY(decide_flag(disk, options->work_dir, firewall_bypass, flags.firewall_bypass));
-  SYNOD_TRY(decide_flag(disk, options->work_dir, "disk_guard", flags.disk_guard));
   // Up to 0.6.0 the flag left the ports of replicas behind the firewall. An upgrade opens none.
   SYNOD_TRY(decide_flag(disk, options->work_dir, "replica_firewall_bypass", flags.firewall_bypass));
+  // After a rollback, 0.8.0 takes a journal without this file for an unhardened node's.
+  if (const auto journal = disk.list(containerizer::journal_directory(options->work_dir));
+      journal && journal->empty()) {
+    write_on(disk, options->work_dir + "/meta/task_hardening");
+  }
+  // Executors measure the free space through this file.
+  write_on(disk, options->work_dir + "/meta/disk_guard");
   if (flags.chooses_container_network) {
     SYNOD_TRY_ASSIGN(
         options->network_prefix,

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include <fstream>
 #include "orchestration/agent/master_source.h"
 #include "platform/access/digest.h"
 #include "platform/http/client.h"
@@ -31,14 +30,12 @@ json::Value machine_document(ports::Lane& lane, const ports::Host& host,
   rlimit descriptors{};
   ::getrlimit(RLIMIT_NOFILE, &descriptors);
   const ports::Space space = host.disk_space(work_dir).value_or({});
-  std::string disk_guard;
-  std::ifstream(work_dir + "/meta/disk_guard") >> disk_guard;
   return json::Value::object({{"version", SYNOD_VERSION},
                               {"now_at_ms", lane.wall().millis},
                               {"boot_id", host.boot_id()},
                               {"is_root", is_root},
                               {"descriptors_max", std::uint64_t{descriptors.rlim_cur}},
-                              {"disk_guard", disk_guard == "on"},
+                              {"disk_guard", true},  // for `doctor` of 0.8.0
                               {"disk_total_bytes", space.total_bytes},
                               {"disk_available_bytes", space.available_bytes}});
 }

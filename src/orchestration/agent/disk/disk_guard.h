@@ -1,4 +1,4 @@
-// Keeps one namespace from filling the disk of the work directory (--disk_guard). It stops tasks,
+// Keeps one namespace from filling the disk of the work directory. It stops tasks,
 // pulls and uploads, and deletes nothing.
 //
 // Source   docs/quotas.md, "Nodes' disks".

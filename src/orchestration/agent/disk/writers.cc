@@ -96,8 +96,14 @@ std::vector<DiskLedger::Path> written_paths(const containerizer::Options& option
     return paths;
   }
   const auto plan = containerizer::plan(
-      options, {key, is_command ? containerizer::RunKind::command : containerizer::RunKind::custom,
-                framework, messages.executor, messages.tasks, executor.spec.walls});
+      options, {key,
+                is_command ? containerizer::RunKind::command : containerizer::RunKind::custom,
+                framework,
+                messages.executor,
+                messages.tasks,
+                executor.spec.walls,
+                {},
+                /*is_running=*/true});
   if (!plan) {
     return paths;
   }

@@ -106,7 +106,6 @@ struct Options {
   std::string fetcher_cache_directory;  // this agent's alone; empty: below work_dir
   std::uint64_t fetcher_cache_bytes = 2ULL << 30;
   Duration fetcher_stall_timeout = Duration::seconds(60);
-  bool task_hardening = true;                           // containerizer::Options::hardening
   std::map<std::string, std::string> seccomp_profiles;  // of --seccomp_config_dir, by name
   // Of containers that run an image.
   std::string docker_config;                   // docker config.json; empty: skopeo looks

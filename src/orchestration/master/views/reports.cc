@@ -114,7 +114,6 @@ void AgentReports::subscribed(core::Stream stream, const mesos::internal::AgentC
   report.pid = call.subscribe().pid();
   report.one_user = call.subscribe().one_user();
   report.has_teams = has_teams_;
-  report.task_hardening = call.subscribe().task_hardening();
   const std::string& program = call.versions().program();
   report.version = program.substr(program.find(' ') + 1);
   const auto& features = call.versions().features();

@@ -51,7 +51,6 @@ struct AgentReport {
   std::uint64_t pid = 0;
   std::string one_user;    // whom all its tasks run as; "": they have users of their own
   bool has_teams = false;  // whose tasks it runs: so that it matters
-  bool task_hardening = false;
   double cpus_used = 0;
   double mem_used_mib = 0;
   double disk_used_mib = 0;

@@ -8,8 +8,6 @@ namespace synod::master {
 
 namespace {
 
-constexpr std::size_t agents_named_max = 5;
-
 // Until the first launch has written the inherited users down, they are those of what runs.
 std::set<std::string> root_namespaces(const access::LimitsBook& limits, const core::View& view) {
   std::map<std::string, std::string> users;
@@ -71,27 +69,6 @@ void add_root_notices(const NoticeFacts& facts, std::vector<Notice>* notices) {
   }
 }
 
-void add_hardening_notice(const NoticeFacts& facts, std::vector<Notice>* notices) {
-  std::string names;
-  std::size_t count = 0;
-  for (const auto& agent : facts.picture->view->agents) {
-    const AgentReport* report = facts.reports->find(agent->id);
-    if (report != nullptr && !report->task_hardening && ++count <= agents_named_max) {
-      names += (names.empty() ? "" : ", ") + agent->info->hostname + ":" +
-               std::to_string(agent->info->port);
-    }
-  }
-  if (count > agents_named_max) {
-    names += " and " + std::to_string(count - agents_named_max) + " more";
-  }
-  if (count > 0) {
-    notices->push_back(
-        {"task_hardening", "tasks start without seccomp and the rest of task hardening on " + names,
-         "restart these agents with --task_hardening=on, or after writing \"on\" into "
-         "WORK_DIR/meta/task_hardening"});
-  }
-}
-
 }  // namespace
 
 std::map<std::string, std::string> users_now(const core::View& view) {
@@ -122,7 +99,6 @@ std::vector<Notice> task_notices(const NoticeFacts& facts) {
   if (facts.book != nullptr && facts.book->state == access::State::on) {
     add_root_notices(facts, &notices);
   }
-  add_hardening_notice(facts, &notices);
   return notices;
 }
 

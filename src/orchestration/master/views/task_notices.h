@@ -14,7 +14,7 @@ namespace synod::master {
 // Whom the tasks of each top folder run as: what it keeps when access control is turned on.
 std::map<std::string, std::string> users_now(const core::View& view);
 
-// Namespaces that run as root, tasks that still may, and agents without task hardening.
+// Namespaces that run as root, and tasks that still may.
 std::vector<Notice> task_notices(const NoticeFacts& facts);
 
 }  // namespace synod::master

@@ -31,10 +31,10 @@ class TaskNoticesTest : public testing::Test {
     book.state = access::State::on;
   }
 
-  std::vector<std::string> steps(bool hardening, bool may_be_root) {
+  std::vector<std::string> steps(bool may_be_root) {
     AgentReports reports;
     mesos::internal::AgentCall call;
-    call.mutable_subscribe()->set_task_hardening(hardening);
+    call.mutable_subscribe();
     reports.subscribed(core::Stream(1), call, {"127.0.0.1", 1});
     reports.registered(core::Stream(1), {"S-a1"});
     call.set_type(mesos::internal::AgentCall::USAGE);
@@ -57,16 +57,10 @@ class TaskNoticesTest : public testing::Test {
 };
 
 TEST_F(TaskNoticesTest, root_is_named_until_the_limit_is_set_and_the_task_is_restarted) {
-  EXPECT_EQ(steps(true, true), Ids{"root_namespace"});
+  EXPECT_EQ(steps(true), Ids{"root_namespace"});
   book.limits.places["/shop"].run_as = "70000";
-  EXPECT_EQ(steps(true, true), Ids{"root_task"});
-  EXPECT_EQ(steps(true, false), Ids{});
-}
-
-TEST_F(TaskNoticesTest, an_agent_without_hardening_is_named_also_without_access_control) {
-  book.state = access::State::open;
-  EXPECT_EQ(steps(false, true), Ids{"task_hardening"});
-  EXPECT_EQ(steps(true, true), Ids{});
+  EXPECT_EQ(steps(true), Ids{"root_task"});
+  EXPECT_EQ(steps(false), Ids{});
 }
 
 }  // namespace

@@ -16,8 +16,7 @@ constexpr Duration replacement_check_retry = Duration::millis(500);
 std::string why_no_launch(const rights::Doors& rules, const core::App& app) {
   const std::string place = "/" + app.name;
   const auto walls = access::Pass({}, rules.book(), 0).walls_at(place);
-  // Its agent may have hardening off.
-  const auto beyond = walls ? why_beyond(*walls, app, false) : std::nullopt;
+  const auto beyond = walls ? why_beyond(*walls, app) : std::nullopt;
   return beyond ? *beyond : why_no_secrets(rules.book().get(), app, place);
 }
 

@@ -34,14 +34,13 @@ std::optional<std::string> placement_beyond(const access::Walls& walls, const co
 
 }  // namespace
 
-std::optional<std::string> why_beyond(const access::Walls& walls, const core::App& app,
-                                      bool hardening) {
+std::optional<std::string> why_beyond(const access::Walls& walls, const core::App& app) {
   if (auto why = placement_beyond(walls, app)) {
     return why;
   }
   if (is_pod(app)) {
     for (const PodContainer& container : pod_of(app).containers) {
-      if (auto why = why_beyond(walls, container.app, hardening)) {
+      if (auto why = why_beyond(walls, container.app)) {
         return "the container " + container.name + ": " + *why;
       }
     }
@@ -49,7 +48,7 @@ std::optional<std::string> why_beyond(const access::Walls& walls, const core::Ap
   }
   ::mesos::v1::ContainerInfo info;
   if (app.container.empty()) {
-    if (hardening && !app.plain_container.empty()) {
+    if (!app.plain_container.empty()) {
       fill_plain_container(app.plain_container, &info);
     }
     const auto why = containerizer::why_beyond(walls, app.user, nullptr);
@@ -58,8 +57,7 @@ std::optional<std::string> why_beyond(const access::Walls& walls, const core::Ap
   fill_container(app.container, &info);
   const auto container = containerizer::container_from(info, "docker.io");
   // What no agent can give they say themselves.
-  return container ? containerizer::why_beyond(walls, app.user, &*container, hardening)
-                   : std::nullopt;
+  return container ? containerizer::why_beyond(walls, app.user, &*container) : std::nullopt;
 }
 
 std::optional<std::string> why_user_changes(const access::Walls& walls, const core::App& app) {

@@ -16,8 +16,7 @@ struct Walls;
 namespace synod::services {
 
 // Why not, in a sentence that says who can help.
-std::optional<std::string> why_beyond(const access::Walls& walls, const core::App& app,
-                                      bool hardening = true);
+std::optional<std::string> why_beyond(const access::Walls& walls, const core::App& app);
 
 // What an app that has run without limits loses, because its image then gets another user.
 std::optional<std::string> why_user_changes(const access::Walls& walls, const core::App& app);

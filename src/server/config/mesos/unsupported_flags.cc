@@ -35,6 +35,8 @@ constexpr UnsupportedFlag unsupported_flags[] = {
     {MesosServer::agent, "network_cni_config_dir", "", no_cni},
     {MesosServer::agent, "network_cni_plugins_dir", "", no_cni},
     {MesosServer::agent, "recover", "reconnect", "an agent always keeps its running tasks"},
+    {MesosServer::agent, "task_hardening", "on", "each app can opt out by itself"},
+    {MesosServer::agent, "disk_guard", "on", "every node's disk is guarded"},
 };
 
 }  // namespace
