@@ -59,6 +59,9 @@ def secrets_are_bounded(cluster):
             check=False,
         )
 
+    # 83 of them fit into 32 MiB.
+    failed = next((i for i in range(90) if set_secret(f'/many/s{i}').returncode != 0), None)
+    expect('the default', failed, 83)
     cluster.run('acl', 'limit', '/', 'secrets_mib=1')
     expect('two fit', [set_secret(name).returncode for name in ('/shop/a', '/shop/sub/b', '/pay/a')], [0, 0, 0])
     expect_in(set_secret('/shop/c').stderr, 'would exceed its 1 MiB')

@@ -278,14 +278,20 @@ def slow_calls(rig):
     eventually(leaves_traces, 30)
 
 
-def without_defaults(rig):
-    eventually(lambda: demand('synod quota / ' not in rig.laptop.attempt('synod doctor').stdout,
-                              'a new cluster must opt in'), 30)
+def built_in_defaults(rig):
+    """As in a cluster that an old release created, which has stored none."""
+    rig.synod('quota / znodes=1% keys=1% private=no')
     rig.synod('quota / znodes=none keys=none private=none')
-    says(rig, 'doctor', 'synod quota / znodes=20% keys=20%')
-    says(rig, 'doctor', 'synod quota / private=yes')
-    says(rig, 'zk quota /shop/queue --hard-nodes 1', 'are not enforced')
-    rig.synod('zk create /shop/queue/a', user='ann')
+
+    def holds():
+        defaults = json.loads(rig[1].shell('curl -s --unix-socket /var/lib/synod/master/master.sock '
+                                           'http://localhost/synod/v1/rights/quotas?fresh=1'))['namespaces']['/']
+        for store in 'znodes', 'keys':
+            demand(defaults.get(f'{store}_quota') == defaults[f'{store}_capacity'] // 5, f'{store}: {defaults}')
+        demand(defaults.get('private'), f'{defaults}')
+    eventually(holds, 30)
+    demand('warning' not in rig.synod('zk quota /shop/queue --hard-nodes 1'), 'hard limits are not enforced')
+    rig.synod('zk create /shop/queue/a', user='ann', code=1)
 
 
 def certificate_at_both_ports(rig):
@@ -354,7 +360,7 @@ def test(rig, check):
     check('definitions have a budget', definitions, rig)
     check("etcd's port neither denies tasks nor exposes their keys", etcd_port, rig)
     check('slow calls are logged and measured', slow_calls, rig)
-    check('doctor tells an older cluster how to opt in', without_defaults, rig)
+    check('a cluster that has stored no defaults has the built-in ones', built_in_defaults, rig)
     check('a certificate opens only the namespaces that its name is granted', certificate_at_both_ports, rig)
 
 

@@ -9,7 +9,6 @@
 
 #include "cli/apps/ensembles.h"
 #include "cli/client/state_quotas.h"
-#include "platform/access/namespace_state.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -283,16 +282,6 @@ class Checklist {
                         limits["mem"].as_double()));
       }
     }
-    // No failure: it matters only where teams do not trust each other.
-    const auto& limits = facts_.rights["limits"].items();
-    // Only an owner of / is shown those limits, and agents answer nobody else.
-    if (facts_.rights["state"].as_string() == "on" && facts_.unanswered.empty() &&
-        std::ranges::none_of(
-            limits, [](const json::Value& one) { return one["place"].as_string() == "/"; })) {
-      add("quota",
-          "secrets of a namespace can fill the cluster's state; to limit them: synod acl limit / "
-          "secrets_mib=32");
-    }
   }
 
   // No failures: an upgrade must not turn a passing doctor into a failing one.
@@ -372,18 +361,6 @@ class Checklist {
   void check_state_quotas() {
     for (const NearQuota& one : near_state_quotas(facts_.state_quotas)) {
       add("quota", one.text, one.advice);
-    }
-    // No failures: an upgrade must not turn a passing doctor into a failing one.
-    const json::Value& defaults = facts_.state_quotas["namespaces"]["/"];
-    if (admits_tasks() &&
-        (defaults["znodes_quota"].is_null() || defaults["keys_quota"].is_null())) {
-      add("quota", fmt::format("tasks of one namespace can fill the coordinators; to limit them: "
-                               "synod quota / znodes={0}% keys={0}%",
-                               access::default_state_percent));
-    }
-    if (admits_tasks() && defaults["private"].is_null()) {
-      add("quota",
-          "tasks can read the znodes of other namespaces; to end that: synod quota / private=yes");
     }
   }
 

@@ -80,7 +80,6 @@ class SecureCluster {
     session_.reach_members_by("");
     SecureSetup setup(session_, paths_, host_);
     SYNOD_TRY(setup.install_intermediate());
-    SYNOD_TRY(setup.set_default_quotas());
     SYNOD_TRY_ASSIGN(const std::string administrator, setup.enable_access_control());
     SYNOD_TRY(begin_managing(setup));
     SYNOD_TRY(setup.tell("created  a cluster with TLS, access control, hourly backups and " +

@@ -86,7 +86,9 @@ Result<std::vector<DefaultChange>> changed_defaults(Session& session, const Targ
   changes.append_range(changes_for_images(apps["apps"]));
   changes.append_range(changes_for_networks(apps["apps"]));
   changes.append_range(changes_for_temporary_paths(apps["apps"]));
-  changes.append_range(changes_for_coordinators(read_state_quotas(session, target)));
+  const json::Value quotas = read_state_quotas(session, target);
+  changes.append_range(changes_for_coordinators(quotas));
+  changes.append_range(changes_for_default_quotas(quotas));
   changes.append_range(changes_for_old_nodes(session, target));
   request.target = "/v1/jobs?embed=schedules";
   SYNOD_TRY_ASSIGN(const json::Value jobs, ask_scheduler(session, target, request));

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "platform/access/limits.h"
+#include "platform/access/namespace_state.h"
 
 namespace synod::cli {
 
@@ -83,6 +84,38 @@ std::vector<DefaultChange> changes_for_coordinators(const json::Value& quotas) {
         {fmt::format("{}: of this node's Unix users, synod.etcd.port will admit only root and the "
                      "coordinator's own, unless its zoo.cfg sets synod.etcd.localUsers",
                      host.as_string())});
+  }
+  return changes;
+}
+
+// A cluster that 0.8.0 created has stored these defaults, and an older one has none.
+std::vector<DefaultChange> changes_for_default_quotas(const json::Value& quotas) {
+  std::vector<DefaultChange> changes;
+  const json::Value& defaults = quotas["namespaces"]["/"];
+  if (!defaults["admits_tasks"].as_bool()) {
+    return changes;
+  }
+  if (defaults["znodes_quota"].is_null()) {
+    changes.push_back({"the hard limits of `synod zk quota` will be enforced"});
+  }
+  for (const auto& [name, one] : quotas["namespaces"].members()) {
+    if (one["private"].is_null() && one["znodes_bytes"].as_int() > 0) {
+      changes.push_back({fmt::format(
+          "{0}: its znodes will be private. Open what other teams read with `synod zk share`, "
+          "grant `change` to clients with a user certificate, or run: synod quota {0} private=no",
+          name)});
+    }
+    for (const std::string store : {"znodes", "keys"}) {
+      const std::int64_t share =
+          defaults[store + "_capacity"].as_int() / 100 * access::default_state_percent;
+      if (one[store + "_quota"].is_null() && share > 0 &&
+          one[store + "_bytes"].as_int() > share / 5 * 4) {
+        changes.push_back({fmt::format(
+            "{0}: its {1} are near or above the default quota of {2}%, at which its tasks' writes "
+            "will fail. To raise it: synod quota {0} {1}=SIZE",
+            name, store, access::default_state_percent)});
+      }
+    }
   }
   return changes;
 }

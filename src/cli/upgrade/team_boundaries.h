@@ -14,5 +14,6 @@ std::vector<DefaultChange> changes_for_networks(const json::Value& apps);
 std::vector<DefaultChange> changes_for_temporary_paths(const json::Value& apps);
 // Of access::state_quotas_route.
 std::vector<DefaultChange> changes_for_coordinators(const json::Value& quotas);
+std::vector<DefaultChange> changes_for_default_quotas(const json::Value& quotas);
 
 }  // namespace synod::cli

@@ -24,6 +24,17 @@ TEST(TeamBoundaries, NameOpenProjectsAndNamespacesWithTwoNetworks) {
               ElementsAre(row("project /shop/old:"), row("/shop: the networks back and front")));
 }
 
+TEST(TeamBoundaries, NameWhatTheBuiltInQuotasChange) {
+  const json::Value quotas = *json::parse(R"({"namespaces": {
+    "/": {"admits_tasks": true, "znodes_capacity": 1000, "keys_capacity": 1000},
+    "/open": {"znodes_bytes": 900, "znodes_quota": 950, "private": false},
+    "/pay": {"znodes_bytes": 0, "keys_bytes": 190},
+    "/shop": {"znodes_bytes": 10, "keys_bytes": 10}}})");
+  EXPECT_THAT(changes_for_default_quotas(quotas),
+              ElementsAre(row("the hard limits"), row("/pay: its keys are near"),
+                          row("/shop: its znodes will be private")));
+}
+
 TEST(TeamBoundaries, NameVolumesInTemporaryDirectoriesWithoutAnImage) {
   const json::Value apps = *json::parse(R"([
     {"id": "/shop/a", "container": {"volumes": [{"hostPath": "/tmp/s"}, {"hostPath": "/tmpfs"}]}},

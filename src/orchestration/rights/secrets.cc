@@ -55,7 +55,11 @@ std::uint64_t stored_bytes(const Secret& secret) {
 // Only growth is rejected, so a namespace above its limit can still change its secrets.
 Status check_room(const Book& book, const std::string& place, const Secret& changed) {
   const std::string top = access::top_of(place);
-  const auto limit = access::secret_bytes_max(book.limits, place);
+  constexpr std::uint64_t default_bytes = std::uint64_t{32} << 20U;
+  auto limit = access::secret_bytes_max(book.limits, place);
+  if (!limit && book.state == access::State::on) {
+    limit = default_bytes;
+  }
   std::uint64_t others = 0;
   std::uint64_t before = 0;
   for (const auto& [its, secret] : book.secrets) {

@@ -5,7 +5,6 @@
 #include <cstdio>
 
 #include "orchestration/controllers/nodes/join_token.h"
-#include "platform/access/namespace_state.h"
 #include "server/calls/rights_client.h"
 #include "server/config/escaped_output.h"
 #include "server/config/expiry.h"
@@ -15,7 +14,6 @@
 namespace synod::cli {
 namespace {
 
-constexpr int namespace_secrets_mib = 32;
 constexpr char first_administrator[] = "admin";
 
 }  // namespace
@@ -55,24 +53,11 @@ bool SecureSetup::has_authority() {
   return session_.machine().disk().exists(authority_.path("authority.key")).value_or(false);
 }
 
-Status SecureSetup::set_default_quotas() {
-  SYNOD_TRY_ASSIGN(const json::Value rights, ask("/synod/v1/rights"));
-  if (rights["state"].as_string() != "on" && rights["names"].items().empty()) {
-    const json::Value share = json::Value::object({{"percent", access::default_state_percent}});
-    SYNOD_TRY(ask(access::state_quotas_route,
-                  json::Value::object(
-                      {{"place", "/"}, {"znodes", share}, {"keys", share}, {"private", true}})));
-  }
-  return {};
-}
-
 Result<std::string> SecureSetup::enable_access_control() {
   SYNOD_TRY_ASSIGN(const json::Value rights, ask("/synod/v1/rights"));
   if (rights["state"].as_string() == "on" && !has_authority()) {
     return std::string();
   }
-  SYNOD_TRY(ask("/synod/v1/rights/limits",
-                json::Value::object({{"place", "/"}, {"secrets_mib", namespace_secrets_mib}})));
   SYNOD_TRY_ASSIGN(const json::Value answer,
                    ask("/synod/v1/rights/state",
                        json::Value::object({{"state", "on"}, {"admin", first_administrator}})));

@@ -19,9 +19,6 @@ class SecureSetup {
   // A GET without a body, else a POST.
   Result<json::Value> ask(const std::string& path, const json::Value& body = {});
   Status install_intermediate();
-  // Of znodes and keys, with private trees. Before access control; a restored cluster keeps its
-  // own.
-  Status set_default_quotas();
   // Returns the administrator's token; a restored cluster has its own users.
   Result<std::string> enable_access_control();
   // Logs in with that token, and prints how others join and what to keep.

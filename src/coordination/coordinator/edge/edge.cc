@@ -41,7 +41,8 @@ Edge::Edge(ports::Lane& lane, Shared& shared, ports::Sender<EdgeMessage> engine,
       shared_(shared),
       engine_(std::move(engine)),
       options_(std::move(options)),
-      quotas_(options_.auth.rights, {options_.state_limit_bytes, options_.etcd_quota_bytes}),
+      quotas_(options_.auth.rights, {options_.state_limit_bytes, options_.etcd_quota_bytes},
+              admits_workloads(options_.auth)),
       shares_(options_.shares),
       write_turns_(lane, engine_, options_.index, options_.shares),
       started_(lane.now()),
@@ -513,8 +514,7 @@ EdgeFacts Edge::facts(const FactsWanted& wanted) {
     facts.digest = shared_.state.digest();
     facts.enforces_quota = shared_.enforces_quota();
     if (wanted.namespaces) {
-      facts.namespaces =
-          quotas_.report(shared_.state, admits_workloads(options_.auth), options_.has_etcd_port);
+      facts.namespaces = quotas_.report(shared_.state, options_.has_etcd_port);
     }
     const auto members = shared_.state.settings().find("config");
     facts.members = members == shared_.state.settings().end() ? "" : members->second;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "coordination/coordinator/config/properties.h"
+#include "coordination/coordinator/config/workloads.h"
 #include "coordination/coordinator/messages/output_limit.h"
 
 namespace synod::coordinator {
@@ -109,7 +110,7 @@ znode::Switches switches_of(const ZooConfig& config) {
   znode::Switches switches;
   switches.skip_acl = config.skip_acl;
   switches.extended_types = config.extended_types;
-  switches.enforce_quota = config.enforce_quota;
+  switches.enforce_quota = config.enforce_quota || admits_workloads(config.auth);
   switches.scheme_digest = config.digest_enabled;
   switches.scheme_sasl = config.auth.takes_logins() || config.auth.named.contains("sasl");
   switches.scheme_x509 = config.secure_client_port.has_value() || config.client_port_takes_tls ||

@@ -1,14 +1,17 @@
 #include "coordination/coordinator/etcd/calls.h"
 
+#include "coordination/coordinator/config/workloads.h"
+
 namespace synod::coordinator::etcd {
 
 Context::Context(KeyEdgePorts ports, ports::Lane& slow_lane, EtcdKeys the_options,
-                 const std::string& rights, bool the_audit)
+                 const ClientAuth& auth, bool the_audit)
     : options(std::move(the_options)),
       audits(the_audit),
       slow(slow_lane),
       output(std::make_shared<OutputBudget>(ports.lane)),
-      budgets(NamespaceQuotas(rights, {.key_bytes = options.quota_bytes.value_or(0)})),
+      budgets(NamespaceQuotas(auth.rights, {.key_bytes = options.quota_bytes.value_or(0)},
+                              admits_workloads(auth))),
       edge(std::move(ports)),
       watches(edge, [this] {
         for (const std::uint64_t id : std::exchange(awaiting_watches, {})) {

@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 
+#include "coordination/coordinator/config/client_auth.h"
 #include "coordination/coordinator/config/etcd_keys.h"
 #include "coordination/coordinator/etcd/call.h"
 #include "coordination/coordinator/etcd/key_budgets.h"
@@ -45,8 +46,8 @@ class OpenCall {
 };
 
 struct Context {
-  Context(KeyEdgePorts ports, ports::Lane& slow_lane, EtcdKeys the_options,
-          const std::string& rights, bool the_audit);
+  Context(KeyEdgePorts ports, ports::Lane& slow_lane, EtcdKeys the_options, const ClientAuth& auth,
+          bool the_audit);
   ~Context() { output->stop(); }
 
   OpenCall& keep(std::unique_ptr<OpenCall> call);

@@ -58,7 +58,7 @@ class Service::Parts {
  public:
   Parts(const ServicePorts& ports, EtcdKeys options, const ClientAuth& auth, bool audits)
       : context_({ports.lane, ports.shared, ports.engine, ports.inbox, ports.place}, ports.slow,
-                 std::move(options), auth.rights, audits),
+                 std::move(options), auth, audits),
         does_chores_(ports.is_first),
         admits_tasks_(admits_workloads(auth)),
         rights_(auth.rights),

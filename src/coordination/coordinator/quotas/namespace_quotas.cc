@@ -65,8 +65,19 @@ std::uint64_t znode_bytes_of(const znode::Tree& tree, std::string_view top) {
                                (node->descendants() + std::uint64_t{1}) * znode::node_cost_bytes;
 }
 
-NamespaceQuotas::NamespaceQuotas(std::string rights, Capacity capacity)
-    : rights_(std::move(rights)), version_path_(rights_ + "/version"), capacity_(capacity) {}
+NamespaceQuotas::NamespaceQuotas(std::string rights, Capacity capacity, bool admits_tasks)
+    : rights_(std::move(rights)),
+      version_path_(rights_ + "/version"),
+      capacity_(capacity),
+      admits_tasks_(admits_tasks),
+      defaults_(built_in_defaults()) {}
+
+NamespaceQuotas::Settings NamespaceQuotas::built_in_defaults() const {
+  const json::Value share = json::Value::object({{"percent", access::default_state_percent}});
+  return admits_tasks_ ? Settings{bytes_in(share, capacity_.znode_bytes),
+                                  bytes_in(share, capacity_.key_bytes), true}
+                       : Settings();
+}
 
 void NamespaceQuotas::refresh(const znode::Tree& tree) {
   const znode::Node* version = rights_.empty() ? nullptr : tree.find(version_path_);
@@ -74,7 +85,7 @@ void NamespaceQuotas::refresh(const znode::Tree& tree) {
   if (std::exchange(read_at_zxid_, zxid) == zxid) {
     return;
   }
-  namespaces_.clear();
+  namespaces_ = {{"/", built_in_defaults()}};
   has_records_ = false;
   each_child(tree.find(rights_ + "/" + access::state_quotas_folder),
              [this](const znode::Node& record) { take(record); });
@@ -153,9 +164,8 @@ bool NamespaceQuotas::reaches_private_keys(const keyspace::KeyRange& keys) const
          (next != private_prefixes_.end() && keys.reaches(*next));
 }
 
-std::string NamespaceQuotas::report(const znode::State& state, bool admits_tasks,
-                                    bool has_etcd_port) const {
-  if (!admits_tasks && !has_records_) {
+std::string NamespaceQuotas::report(const znode::State& state, bool has_etcd_port) const {
+  if (!admits_tasks_ && !has_records_) {
     return "";
   }
   const auto lines_of = [](std::string_view name, const Settings& settings) {
@@ -170,7 +180,7 @@ std::string NamespaceQuotas::report(const znode::State& state, bool admits_tasks
     const std::uint64_t keys =
         state.keys() == nullptr ? 0 : state.keys()->history().live_bytes_of(name);
     if (znodes != 0 || keys != 0 || own.znode_bytes || own.key_bytes || own.is_private) {
-      const Settings settings = settings_of(name, admits_tasks);
+      const Settings settings = settings_of(name, admits_tasks_);
       rows.emplace_back(
           std::max(permille(znodes, settings.znode_bytes.value_or(capacity_.znode_bytes)),
                    permille(keys, settings.key_bytes.value_or(capacity_.key_bytes))),
@@ -179,10 +189,10 @@ std::string NamespaceQuotas::report(const znode::State& state, bool admits_tasks
     }
   }
   std::ranges::sort(rows, std::greater());  // the fullest must fit
-  std::string text = lines_of("/", defaults_) + report_line("/", "admits_tasks", admits_tasks) +
+  std::string text = lines_of("/", defaults_) + report_line("/", "admits_tasks", admits_tasks_) +
                      report_line("/", "znodes_capacity", capacity_.znode_bytes) +
                      report_line("/", "keys_capacity", capacity_.key_bytes);
-  if (admits_tasks && has_etcd_port &&
+  if (admits_tasks_ && has_etcd_port &&
       (state.keys() == nullptr || !state.keys()->users().enabled()) &&
       (private_prefixes_.size() < namespaces_.size() || defaults_.is_private != true)) {
     text += report_line("/", "open_etcd_port", 1);

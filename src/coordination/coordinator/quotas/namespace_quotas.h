@@ -33,14 +33,17 @@ class NamespaceQuotas {
     std::uint64_t key_bytes = 0;
   };
 
-  // `rights`: synod.rights; empty: there are no quotas.
-  NamespaceQuotas(std::string rights, Capacity capacity);
+  // `rights`: synod.rights; empty: there are no quotas. Where tasks are admitted, a default that
+  // is not stored is the built-in one, so that it does not depend on the cluster's age.
+  NamespaceQuotas(std::string rights, Capacity capacity, bool admits_tasks = false);
 
   // One lookup, unless the records have changed.
   void refresh(const znode::Tree& tree);
 
   // False: no write of such a client needs a check.
-  bool binds(bool is_task) const { return is_task ? has_records_ : has_own_quotas_; }
+  bool binds(bool is_task) const {
+    return is_task ? admits_tasks_ || has_records_ : has_own_quotas_;
+  }
   // `name`: "/shop". nullopt: no limit.
   std::optional<std::uint64_t> znode_bytes_max(std::string_view name, bool is_task) const;
   std::optional<std::uint64_t> key_bytes_max(std::string_view name, bool is_task) const;
@@ -53,7 +56,7 @@ class NamespaceQuotas {
   bool reaches_private_keys(const keyspace::KeyRange& keys) const;
 
   // Lines for mntr; none on a cluster without tasks or quotas.
-  std::string report(const znode::State& state, bool admits_tasks, bool has_etcd_port) const;
+  std::string report(const znode::State& state, bool has_etcd_port) const;
 
  private:
   struct Settings {
@@ -63,11 +66,13 @@ class NamespaceQuotas {
   };
 
   void take(const znode::Node& record);
+  Settings built_in_defaults() const;
   Settings settings_of(std::string_view name, bool with_defaults) const;
 
   const std::string rights_;
   const std::string version_path_;
   const Capacity capacity_;
+  const bool admits_tasks_;
   std::int64_t read_at_zxid_ = 0;
   bool has_records_ = false;
   bool has_own_quotas_ = false;
