@@ -1,5 +1,5 @@
 """A single machine becomes a cluster by `synod join --first`: stopped apps read their data, and users stay.
-Before `synod acl on` or that join, the commands say which images would lose their users."""
+After that join or `synod acl on`, images keep their users and data, and no team is root."""
 import json
 import re
 import sys
@@ -24,6 +24,11 @@ def with_volume(name, image=False):
 
 def has_started(node, app, times):
     eventually(lambda: node.shell(f'synod logs {app} | grep starts={times}'), 90)
+
+
+def has_no_root(node, app):
+    ids = node.shell(f'synod exec {app} -- sh -c "cat /proc/self/uid_map"').split()
+    demand(ids[1] != '0', f"{app} has the node's root: {ids}")
 
 
 def two_machines(rig):
@@ -68,28 +73,26 @@ def users_stay(rig):
     rig.join(second, 'worker')
 
 
-def audit_mode_names_images(rig):
+def images_keep_their_users(rig):
     node, _ = two_machines(rig)
     node.shell('systemctl enable --now synod.target')
     eventually(lambda: node.shell('synod status'), 60)
     web = {**SMALL, 'id': '/front/web', 'cmd': 'sleep 9999', 'container': {'docker': {'image': 'busybox'}}}
     node.write('/srv/apps.json', json.dumps([with_volume('/live/box', True), with_volume('/plain/db'), web]))
     node.write('/srv/site/compose.yaml', json.dumps({'volumes': {'data': {}}, 'services': {'db': {
-        'image': 'busybox', 'volumes': ['data:/data'], 'command': ['sh', '-c', 'sleep 9999']}}}))
+        'image': 'busybox', 'volumes': ['data:/data'], 'stop_signal': 'SIGKILL',
+        'command': ['sh', '-c', COUNT.format('/data').replace('$', '$$')]}}}))
     node.shell('synod apply /srv/apps.json; synod compose -f /srv/site/compose.yaml up -d', timeout=300)
     has_started(node, 'live/box', 1)
-
-    def advised(said):
-        return dict(re.findall(r'^ +/(\S+): .*(synod acl limit .*)$', said, re.M))
-    advice = advised(node.shell('synod acl rehearse; synod acl rehearsed'))
-    demand(sorted(advice) == ['front/web', 'live/box', 'site/db'], f'audit mode advises {advice}')
-    node.shell(f"{advice['front/web']}; {advice['live/box']}")
-    said = node.shell('synod acl on --admin olga 2>&1')
-    demand(list(advised(said)) == ['site/db'], said)
+    has_started(node, 'site/db', 1)
+    said = node.shell('synod acl rehearse; synod acl rehearsed; synod acl on --admin olga 2>&1')
+    demand('synod acl limit' not in said, said)
     node.environment = ['SYNOD_TOKEN=' + re.search(r'^synod_\S+', said, re.M)[0]]
-    node.shell('synod restart live/box; synod restart front/web')
+    node.shell('synod restart live/box; synod restart front/web; synod restart site/db')
     node.shell('synod exec front/web -- sh -c "id -u" | grep -x 0')
+    has_no_root(node, 'front/web')
     has_started(node, 'live/box', 2)
+    has_started(node, 'site/db', 2)
 
 
 def add_jobs(node):
@@ -110,6 +113,7 @@ def run_jobs(node):
 
 
 def follow_advice(node, said):
+    demand('root=yes' not in said, said)
     for command in re.findall(r'^ */\S+: .*(synod acl limit .*)$', said, re.M):
         node.shell(command)
 
@@ -130,7 +134,7 @@ def test(rig, check):
     check('jobs run after acl on, if the advice of audit mode is followed', jobs_survive_access_control, rig)
     check('running and stopped apps keep their data', data_stays_readable, rig)
     check('a cluster with access control keeps its users', users_stay, rig)
-    check('audit mode names the images that would lose their users', audit_mode_names_images, rig)
+    check('after acl on, images keep their users and data without root', images_keep_their_users, rig)
 
 
 if __name__ == '__main__':

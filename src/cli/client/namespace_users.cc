@@ -49,14 +49,18 @@ Status keep_users_of_idle_volumes(Session& session, const Target& target) {
       user->second = app["user"];
     }
   }
+  std::map<std::string, json::Value> stored_limits;
   for (const json::Value& limits : rights["limits"].items()) {
-    if (!limits["run_as"].as_string().empty()) {
-      users.erase(std::string(limits["place"].as_string()));
-    }
+    stored_limits.emplace(limits["place"].as_string(), limits);
   }
   for (const auto& [place, user] : users) {
-    SYNOD_TRY(ask_rights(session, target, "POST", "/synod/v1/rights/limits",
-                         json::Value::object({{"place", place}, {"run_as", user}})));
+    if (const json::Value& limits = stored_limits[place]; limits["run_as"].as_string().empty()) {
+      // Its images keep their own users, in a user namespace.
+      SYNOD_TRY(ask_rights(
+          session, target, "POST", "/synod/v1/rights/limits",
+          json::Value::object(
+              {{"place", place}, {"run_as", user}, {"userns", limits["userns"].as_bool(true)}})));
+    }
   }
   return {};
 }

@@ -236,6 +236,9 @@ Status choose_user(const Request& request, const HostFiles& host, Plan& plan,
   if (container.id_map) {
     container.volumes_owner = container.id_map->host_owner(0, 0);
     container.forbids_device_files = true;
+    // Only namespaces from before access control have the app scheduler's own user.
+    container.inherits_volumes =
+        !walls.framework_names_user && walls.user == request.framework.user();
     return {};
   }
   if (container.userns == Container::Userns::required) {

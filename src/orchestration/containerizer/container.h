@@ -156,6 +156,7 @@ struct Container : ImageWish {
   // "70000:70000": volumes with names are this user's, or of no use to it; "": anybody's.
   std::string volumes_owner;
   std::string volumes_namespace;  // "/shop": whose new named volumes are; "": nobody's
+  bool inherits_volumes = false;  // it may take over those from before access control
   std::string persistent_owner;   // "1000:1000": gets empty persistent volumes; "": as in the image
   bool owns_persistent = false;   // they are handed over here, not with the sandbox
   bool forbids_device_files = false;  // those that its images and named volumes hold

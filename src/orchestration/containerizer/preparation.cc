@@ -20,7 +20,7 @@ namespace {
 
 // $1 a named volume, $2 the record of its namespace, $3 ours, $4 whose it must be; empty: whoever
 // may be root uses any. A volume without a record is older than those, and belongs to its owner.
-// $5 is set in a user namespace.
+// $5 is set in a user namespace, and `heir` if that may take such a volume over.
 constexpr char claim_script[] = R"sh(
 claim() {
   name=${1##*/}
@@ -39,7 +39,7 @@ claim() {
   elif is_mapped "$user" "${4%:*}"; then :
   elif [ -n "$holder" ] && [ -z "$(ls -A "$1")" ]; then
     chown -- "$4" "$1" && chmod 0750 -- "$1" || refuse "the volume $name cannot be handed to $4"
-  elif [ -n "$holder" ] && [ -n "$5" ]; then
+  elif [ "$5" = heir ] || { [ -n "$holder" ] && [ -n "$5" ]; }; then
     adopt "$1" "${4%:*}" "${4#*:}" || refuse "the volume $name cannot be handed to $4"
   else
     refuse "the volume $name belongs to the user $user, not to ${4%:*}"
@@ -161,7 +161,9 @@ std::string owned_volumes(const Container& container, const PreparationPlace& pl
 std::string filled_volumes(const Container& container, const PreparationPlace& place) {
   std::string lines;
   const std::string owner = quoted(container.volumes_owner);
-  const std::string ending = owner + (container.id_map ? " userns\n" : "\n");
+  const std::string ending = owner + (container.inherits_volumes ? " heir\n"
+                                      : container.id_map         ? " userns\n"
+                                                                 : "\n");
   for (const Mount& mount : container.mounts) {
     if (mount.is_named && !container.volumes_namespace.empty()) {
       const std::string name = mount.source.substr(mount.source.rfind('/') + 1);

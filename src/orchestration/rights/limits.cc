@@ -198,8 +198,10 @@ Plan to_users(std::set<std::string> folders, std::map<std::string, std::string> 
     }
     LimitsBook changed = book.limits;
     for (const auto& [folder, user] : before) {
-      Limits& limits = changed.places[folder];
-      limits.run_as = changed.has_former || !limits.run_as.empty() ? limits.run_as : user;
+      if (Limits& limits = changed.places[folder]; !changed.has_former && limits.run_as.empty()) {
+        limits.run_as = user;
+        limits.userns = limits.userns.value_or(true);
+      }
     }
     changed.has_former = true;
     for (const std::string& folder : folders) {

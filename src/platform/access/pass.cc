@@ -89,13 +89,7 @@ std::optional<Walls> Pass::walls_at(const std::string& place) const {
 }
 
 std::optional<Walls> Pass::walls_once_on(const std::string& place) const {
-  auto walls = book_ ? walls_of(book_->limits, place) : std::nullopt;
-  if (walls && walls->user.empty()) {
-    // An inherited user comes without the default of a new namespace.
-    const auto own = book_->limits.places.find(top_of(place));
-    walls->userns = walls->userns && own != book_->limits.places.end() && own->second.userns;
-  }
-  return walls;
+  return book_ ? walls_of(book_->limits, place) : std::nullopt;
 }
 
 bool Pass::sees_within(std::string_view place) const {

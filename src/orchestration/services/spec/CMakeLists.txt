@@ -1,4 +1,4 @@
-synod_folder(services/spec LINKS synod_containerizer_images synod_base synod_services_core synod_translate synod_containerizer synod_mesos synod_json
+synod_folder(services/spec LINKS synod_containerizer_images synod_base synod_services_core synod_translate synod_containerizer synod_mesos synod_access synod_json
   TEST_LINKS synod_services)
 synod_link_re2(synod_services_spec)
 target_sources(synod_services_spec PRIVATE failover/fields.cc)

@@ -8,6 +8,8 @@
 #include "orchestration/mesos/v1.h"
 #include "orchestration/services/spec/container.h"
 #include "orchestration/services/spec/pods.h"
+#include "platform/access/owned_paths.h"
+#include "platform/base/text/data_paths.h"
 
 namespace synod::services {
 
@@ -71,27 +73,26 @@ std::optional<std::string> why_user_changes(const access::Walls& walls, const co
     return std::nullopt;
   }
   const std::string top = access::top_of(walls.place);
-  const std::string or_trust = ", or make " + top +
-                               " as trusted as root on every agent: synod acl limit " + top +
-                               " root=yes";
-  // The source of a persistent volume is relative, like the name of a named one.
-  if (std::ranges::any_of(container->mounts, [](const containerizer::Mount& mount) {
-        return !mount.image && !mount.source.starts_with('/');
-      })) {
-    return "it loses access to its volumes unless you chown -R them to " + walls.user + or_trust;
+  if (!walls.userns) {
+    return "its image will run as the user " + walls.user +
+           "; to keep its own users and volumes: synod acl limit " + top + " userns=yes";
   }
-  // Root in a user namespace cannot write the host's files either.
+  if (containerizer::userns_within(walls, app.user, *container) ==
+      containerizer::Container::Userns::none) {
+    return "it can have no user namespace, so its image will run as the user " + walls.user +
+           ", who needs access to its volumes";
+  }
+  // Its volumes are handed over. Root in a user namespace cannot write the host's files.
+  const std::vector<std::string> owned = access::owned_paths(walls.host_paths);
   for (const containerizer::Mount& mount : container->mounts) {
-    if (!mount.image && !mount.read_only) {
-      return "its image will run as an unprivileged user: let that user write to " + mount.source +
-             or_trust;
+    if (!mount.image && !mount.read_only && text::may_hold_data(mount.source) &&
+        !access::covers(owned, mount.source, false)) {
+      return "its image will not write root's files in " + mount.source +
+             "; if nothing else uses them: synod acl limit " + top +
+             " host_paths+=" + mount.source + ":own";
     }
   }
-  if (walls.userns) {
-    return std::nullopt;
-  }
-  return "its image will run as the user " + walls.user + "; if it needs root: synod acl limit " +
-         top + " userns=yes";
+  return std::nullopt;
 }
 
 }  // namespace synod::services
