@@ -6,6 +6,7 @@
 
 #include "cli/client/state_quotas.h"
 #include "cli/upgrade/changed_defaults.h"
+#include "cli/upgrade/namespace_limits.h"
 #include "cli/upgrade/team_boundaries.h"
 #include "orchestration/operations/gated_features.h"
 #include "orchestration/operations/release_gate.h"
@@ -95,6 +96,8 @@ Result<std::vector<DefaultChange>> changed_defaults(Session& session, const Targ
   for (const json::Value& job : jobs.items()) {
     changes.append_range(changes_for_job(job));
   }
+  SYNOD_TRY_ASSIGN(const json::Value rights, ask_master(session, target, "/synod/v1/rights"));
+  changes.append_range(changes_for_limits(rights, apps["apps"], jobs));
   return changes;
 }
 

@@ -6,6 +6,7 @@
 
 #include "orchestration/rights/api.h"
 #include "orchestration/rights/idempotency.h"
+#include "orchestration/rights/unconfirmed_root.h"
 #include "platform/access/owned_paths.h"
 #include "platform/base/input_limits.h"
 
@@ -242,6 +243,10 @@ Plan to_limits(std::string place, json::Value wish, UserRange range, Asker asker
     Limits& limits = changed.places[place];
     const bool is_new = limits.run_as.empty();
     SYNOD_TRY(change_limits(&limits, wish));
+    if (has_unconfirmed_root(limits) &&
+        (wish.find("root") != nullptr || wish.find("run_as") != nullptr)) {
+      limits.userns = false;  // the administrator has chosen it
+    }
     SYNOD_TRY(check_sole_owner(changed, place, limits));
     SYNOD_TRY(check_share_of_limits(book, place, asker));
     const std::string top = access::top_of(place);

@@ -294,6 +294,7 @@ void ApiServer::on(RightsKnown message) {
     if (were_on || doors_.are_on()) {
       judge_again();
       check_frameworks();
+      watch_unconfirmed_root();
     }
     if (!were_on && doors_.are_on() && !options_.guests.wanted_open.empty()) {
       lane_.log().warning("master", "{} has no effect while access control is on",

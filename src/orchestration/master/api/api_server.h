@@ -230,6 +230,8 @@ class ApiServer {
                                              const Subscriber* subscriber) const;
   // Once they have one.
   void tell_with_users(FrameworkCall message, const std::set<std::string>& folders);
+  // Ends it once all agents can hand the volumes over (rights/unconfirmed_root.h).
+  void watch_unconfirmed_root();
   // For a launch; "": nothing holds it.
   std::string walls_for(const core::ToAgent& effect) const;
 
@@ -371,6 +373,7 @@ class ApiServer {
   std::vector<std::function<std::vector<Notice>(const NoticeFacts&)>> notice_sources_;
   Extensions extensions_;
   ports::TimerId framework_check_;
+  bool watches_root_ = false;
   ports::Scope scope_;
 };
 

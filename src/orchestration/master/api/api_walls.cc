@@ -3,10 +3,12 @@
 // anything of it starts.
 
 #include "orchestration/master/api/api_server.h"
+#include "orchestration/master/api/lowest_release.h"
 #include "orchestration/master/protocol/outgoing.h"
 #include "orchestration/master/views/task_notices.h"
 #include "orchestration/master/views/visible.h"
 #include "orchestration/rights/limits.h"
+#include "orchestration/rights/unconfirmed_root.h"
 
 namespace synod::master {
 
@@ -63,6 +65,41 @@ void ApiServer::tell_with_users(FrameworkCall message, const std::set<std::strin
   } else {
     with_picture([this, give] { give(users_now(*picture_->view)); });
   }
+}
+
+void ApiServer::watch_unconfirmed_root() {
+  constexpr Duration interval = Duration::seconds(5);
+  const auto is_unconfirmed = [](const auto& place) {
+    return rights::has_unconfirmed_root(place.second);
+  };
+  if (watches_root_ || !change_rights_ || !doors_.are_on() ||
+      std::ranges::none_of(doors_.book()->limits.places, is_unconfirmed)) {
+    return;
+  }
+  const auto plan = [](const access::Book& book) -> Result<rights::Writes> {
+    const access::LimitsBook after = rights::without_unconfirmed_root(book.limits);
+    return after == book.limits || after.is_unreadable
+               ? rights::Writes()
+               : rights::Writes{{access::limits_node, Bytes(access::record_of(after))}};
+  };
+  const auto log = [this](const Status& stored) {
+    if (stored) {
+      lane_.log().info("master", "namespaces with an unconfirmed root=yes now have userns=yes");
+    }
+  };
+  const auto convert = [this, plan, log] {
+    if (picture_ != nullptr && lowest_release(*picture_->view).outdated.empty()) {
+      change_rights_(plan, scope_.wrap(log), {});
+    }
+  };
+  watches_root_ = true;
+  lane_.after(interval, scope_.wrap([this, convert] {
+    watches_root_ = false;
+    watch_unconfirmed_root();
+    if (watches_root_ && leader_status_.role == LeaderStatus::Role::leading && is_fresh()) {
+      with_exact_picture(convert);
+    }
+  }));
 }
 
 std::string ApiServer::walls_for(const core::ToAgent& effect) const {
