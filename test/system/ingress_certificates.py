@@ -56,6 +56,7 @@ class Certificates(Teams):
 
     def a_secret_serves_the_hosts_of_its_team(self):
         self.accepted('ann', app('/shop/web', ingress='shop.test,www.shop.test'))
+        self.olga.run('ingress', 'assign', '*', '/evil')
         self.accepted('eve', app('/evil/web', ingress='evil.test,*'))
         eves = self.store(self.eve, '/evil/ingress-tls/all', 'evil.test', 'shop.test', '*.shop.test')
         self.presents('evil.test', eves)
@@ -109,6 +110,7 @@ class Certificates(Teams):
         self.pebble = self.stack.enter_context(
             Pebble(self.folder, '127.0.0.1', self.port, ('127.0.0.1', self.port + 10)))
         self.pebble.resolve('broken.acme.test', '127.0.0.2')
+        self.olga.run('ingress', 'assign', '*.acme.test', '/shop')
         self.accepted('ann', app('/shop/acme', ingress='broken.acme.test,web.acme.test,*.acme.test,outside.test'))
         self.accepted('ann', app('/shop/blocked', HAPROXY_0_VHOST='blocked.acme.test', HAPROXY_0_AUTH='a:b:c'))
         self.ann.run('apply', self.file_of(HTTP_ROUTE))

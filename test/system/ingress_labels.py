@@ -88,6 +88,7 @@ class Teams(Company):
         demand('NOT enforced' in applied.stderr, f'apply is silent: {applied}')
 
     def the_first_namespace_keeps_a_host(self):
+        self.olga.run('ingress', 'assign', '*.cdn.example.com', '/shop')
         self.accepted('ann', app('/shop/web', ingress='shop.example.com/web,*.cdn.example.com'))
         for labels in ({'ingress': 'shop.example.com/web'}, {'ingress': 'SHOP.example.com.:80/login'},
                        {'HAPROXY_0_VHOST': 'shop.example.com'}, {'ingress': 'a.cdn.example.com'},
@@ -103,10 +104,32 @@ class Teams(Company):
                                    ('PUT', '/v2/groups/evil', {'id': '/evil', 'apps': [thief]})):
             demand(self.call('eve', method, path, body)[0] == 409, f'{method} {path} takes the host')
         demand('shop.example.com' in self.eve.refused('plan', self.file_of(thief)), 'plan does not name the host')
+        for host in '*', '*.free.test':
+            said = self.eve.run('apply', self.file_of(app('/evil/web', ingress=host)), code=2).stderr
+            demand('a wildcard needs an assignment' in said, said)
+        self.olga.run('ingress', 'assign', '*', '/evil')
         self.accepted('eve', app('/evil/web', ingress='*'))
         self.awaits('evil/web', 'unknown.test')
         demand(self.reached('shop.example.com', '/login') == 404, 'a wildcard gets the rest of a host')
         demand(self.reached('shop.example.com', '/web') == 'shop/web', 'the owner has lost its host')
+
+    def a_host_outlives_its_routes(self):
+        self.accepted('ann', app('/shop/old', ingress='deleted.test'))
+        self.accepted('ann', app('/shop/renamed', ingress='former.test'))
+        self.accepted('ann', app('/shop/moved', ingress='moved.test'))
+        self.awaits('shop/moved', 'moved.test')
+        self.accepted('olga', app('/evil/guest', ingress='moved.test/guest'))
+        self.ann.run('delete', 'shop/moved', 'shop/old')
+        self.accepted('ann', app('/shop/renamed', ingress='later.test'))
+        for host in 'deleted.test', 'former.test':
+            self.awaits(404, host)  # not the app with `*`
+        demand(self.reached('moved.test', '/guest') == 'evil/guest', 'a host that is still routed was taken away')
+        self.a_new_leader()
+        for host in 'deleted.test', 'former.test':
+            demand(self.put('eve', app('/evil/heir', ingress=host))[0] == 409, f'another team takes {host}')
+        self.accepted('ann', app('/shop/old', ingress='deleted.test'))
+        self.olga.run('ingress', 'unassign', 'former.test')
+        self.accepted('eve', app('/evil/heir', ingress='former.test'))
 
     def a_new_leader(self):
         def leading():
@@ -172,7 +195,8 @@ def main():
             command = [cluster.synod, 'ingress', '--dir', cluster.directory, '--ip=127.0.0.1', *flags]
             stack.callback(stack.enter_context(subprocess.Popen(command, stderr=subprocess.DEVNULL)).terminate)
         for step in (teams.restricting_labels_fail_closed, teams.a_list_of_callers_is_not_promised,
-                     teams.the_first_namespace_keeps_a_host, teams.an_administrator_assigns_a_host,
+                     teams.the_first_namespace_keeps_a_host, teams.a_host_outlives_its_routes,
+                     teams.an_administrator_assigns_a_host,
                      teams.a_stored_conflict_loads, teams.a_wrong_list_does_not_empty_a_group):
             step()
             print(f' {step.__name__}', flush=True)

@@ -18,6 +18,9 @@ namespace {
 using names::core::Route;
 
 constexpr std::size_t assignments_max = 2000;
+// Teams that use many names once must leave room for others, and for administrators.
+constexpr std::size_t kept_hosts_max = 1500;
+constexpr std::ptrdiff_t namespace_kept_hosts_max = 100;
 
 std::vector<Route> routes_of(const core::App& app) {
   const auto has_label = [&app](const std::string& prefix) {
@@ -119,13 +122,20 @@ class RelatedHosts {
 
 }  // namespace
 
-void IngressHosts::lead(RecordStore& store, const StoreContent& content, ports::Lane& lane) {
+void IngressHosts::lead(RecordStore& store, const StoreContent& content, ports::Lane& lane,
+                        std::function<bool()> has_access_control) {
   store_ = &store;
   owners_ = content.host_owners;
   names_.put_host_owners(owners_);
   for (const std::string& znode : routes_.lead(store, content.routes)) {
     lane.log().error("services", "{} cannot be read and is ignored", znode);
   }
+  vacated_.emplace(names_.directory(),
+                   [this, is_on = std::move(has_access_control)](VacatedHosts::Vacated vacated) {
+                     if (is_on() && leader_().leads) {
+                       keep_for_namespaces(std::move(vacated));
+                     }
+                   });
 }
 
 std::string IngressHosts::route_conflict(const access::Pass& pass,
@@ -217,6 +227,10 @@ std::optional<ExposureRules::Conflict> IngressHosts::conflict_of(
       const bool is_seen = pass.may(access::Right::see, "/" + owners_.at(*below));
       return Conflict{route.host, head + (is_seen ? *below : "a host below it") +
                                       " is assigned to another namespace. " + how_to_assign(route)};
+    }
+    if (route.host.starts_with('*') && names::core::assignment_of(owners_, route.host) == nullptr &&
+        !pass.may(access::Right::own, "/")) {
+      return Conflict{route.host, head + "a wildcard needs an assignment. " + how_to_assign(route)};
     }
     if (const Route* rival = claims.conflict(route, may_change)) {
       const bool is_seen = pass.may(access::Right::see, "/" + rival->app);
@@ -365,6 +379,37 @@ void IngressHosts::unassign(const http::Request& request, http::Responder respon
     return responder.respond(refusal(404, "the host " + host + " is not assigned"));
   }
   store(std::move(responder));
+}
+
+// An assigned wildcard would take names that others route, and only administrators can add one.
+void IngressHosts::keep_for_namespaces(VacatedHosts::Vacated vacated) {
+  using names::core::namespace_of;
+  std::erase_if(vacated, [this](const auto& one) {
+    return one.first.starts_with('*') || namespace_of(one.second).empty() ||
+           names::core::assignment_of(owners_, one.first) != nullptr;
+  });
+  // The table may not yet have the app to which a change has moved the host.
+  for (auto it = core_.apps().begin(); it != core_.apps().end() && !vacated.empty(); ++it) {
+    for (const Route& route : held_routes(it->second)) {
+      if (const auto left = vacated.find(route.host);
+          left != vacated.end() && namespace_of(left->second) != namespace_of(route.app)) {
+        vacated.erase(left);
+      }
+    }
+  }
+  const std::size_t before = owners_.size();
+  for (const auto& [host, app] : vacated) {
+    const std::string owner(namespace_of(app));
+    if (owners_.size() < kept_hosts_max &&
+        std::ranges::count(owners_, owner, &names::core::HostOwners::value_type::second) <
+            namespace_kept_hosts_max) {
+      owners_[host] = owner;
+    }
+  }
+  if (owners_.size() != before) {
+    store_->store_host_owners(
+        owners_, scope_.wrap([this, stored = owners_] { names_.put_host_owners(stored); }));
+  }
 }
 
 // Ingresses learn of it, and the caller, once the next leader would know it too.

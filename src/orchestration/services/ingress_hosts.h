@@ -1,5 +1,6 @@
 // Host names at the ingress, as the leading scheduler guards them: it rejects changes that take
-// another namespace's host, and keeps the hosts that administrators have assigned.
+// another namespace's host, and keeps the assignments: those of administrators, and one for each
+// host that a namespace no longer routes.
 //
 // Only new routes are checked, so apps with a conflict that is stored already can still be changed.
 //
@@ -8,10 +9,12 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "network/names/core/host_claims.h"
 #include "orchestration/controllers/routes/registry.h"
+#include "orchestration/services/admission/vacated_hosts.h"
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/marathon/exposure_rules.h"
 #include "orchestration/services/names_feed.h"
@@ -30,7 +33,8 @@ class IngressHosts final : public ExposureRules {
 
   void serve(http::Router& router, routes::Registry::Changed route_changed);
   // This scheduler leads, and `names` knows it. Borrows the store.
-  void lead(RecordStore& store, const StoreContent& content, ports::Lane& lane);
+  void lead(RecordStore& store, const StoreContent& content, ports::Lane& lane,
+            std::function<bool()> has_access_control);
 
   const routes::Registry& registry() const { return routes_; }
   json::Value issuer() const { return routes_.issuer(); }
@@ -55,6 +59,7 @@ class IngressHosts final : public ExposureRules {
   void list(const http::Request& request, http::Responder responder);
   void assign(const http::Request& request, http::Responder responder);
   void unassign(const http::Request& request, http::Responder responder);
+  void keep_for_namespaces(VacatedHosts::Vacated vacated);
   void store(http::Responder responder);
 
   const core::Core& core_;
@@ -66,6 +71,7 @@ class IngressHosts final : public ExposureRules {
   names::core::HostOwners owners_;
   routes::Registry routes_{names_.directory().table(),
                            std::bind_front(&NamesFeed::put_routes, &names_)};
+  std::optional<VacatedHosts> vacated_;
   ports::Scope scope_;
 };
 

@@ -564,7 +564,7 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
   jobs_.lead(*store_, token);
   ensembles_.lead(*store_, content.ensembles);
   names_.lead(leadership, unreadable);
-  hosts_.lead(*store_, content, lane_);
+  hosts_.lead(*store_, content, lane_, [this] { return doors_.are_on(); });
   certificates_.lead(*store_, content.orders);
   rebalancing_.lead(
       *store_, content.rebalances,
