@@ -113,6 +113,17 @@ std::vector<DefaultChange> changes_for_images(const json::Value& apps) {
        "storage.image_volumes=disposable"}};
 }
 
+std::vector<DefaultChange> changes_for_certificates(const json::Value& certificates) {
+  std::vector<DefaultChange> changes;
+  for (const json::Value& one : certificates["certificates"].items()) {
+    changes.push_back({fmt::format(
+        "{}: it has a certificate, so plain HTTP will be redirected to HTTPS. To avoid that, give "
+        "its apps the label ingress.https=off, and its HTTPRoutes a parent with sectionName: http",
+        one["host"].as_string())});
+  }
+  return changes;
+}
+
 std::vector<DefaultChange> changes_for_job(const json::Value& job) {
   std::vector<DefaultChange> changes;
   const std::string_view id = job["id"].as_string();

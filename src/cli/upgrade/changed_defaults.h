@@ -23,6 +23,8 @@ struct DefaultChange {
 // Of GET /v2/apps.
 std::vector<DefaultChange> changes_for_app(const json::Value& app);
 std::vector<DefaultChange> changes_for_images(const json::Value& apps);
+// Of GET /synod/v1/certificates.
+std::vector<DefaultChange> changes_for_certificates(const json::Value& certificates);
 // Of GET /v1/jobs?embed=schedules.
 std::vector<DefaultChange> changes_for_job(const json::Value& job);
 

@@ -91,6 +91,9 @@ Result<std::vector<DefaultChange>> changed_defaults(Session& session, const Targ
   changes.append_range(changes_for_coordinators(quotas));
   changes.append_range(changes_for_default_quotas(quotas));
   changes.append_range(changes_for_old_nodes(session, target));
+  request.target = "/synod/v1/certificates";
+  SYNOD_TRY_ASSIGN(const json::Value certificates, ask_scheduler(session, target, request));
+  changes.append_range(changes_for_certificates(certificates));
   request.target = "/v1/jobs?embed=schedules";
   SYNOD_TRY_ASSIGN(const json::Value jobs, ask_scheduler(session, target, request));
   for (const json::Value& job : jobs.items()) {

@@ -34,20 +34,19 @@ Status write_certificates(ports::Disk& disk, const std::string& path,
 }  // namespace
 
 CertificateCache::CertificateCache(const names::NodePorts& ports, const ports::Tls& tls,
-                                   names::Directory& directory, std::string path,
-                                   std::function<void()> on_any)
+                                   names::Directory& directory, std::string path, OnHosts on_hosts)
     : ports_(ports),
       client_(ports.lane, ports.network, {.tls = tls}),
       directory_(directory),
       path_(std::move(path)),
-      on_any_(std::move(on_any)) {
+      on_hosts_(std::move(on_hosts)) {
   directory_.add(*this);
   ports::submit(
       ports_.lane, ports_.files_lane,
-      [&disk = ports_.disk, at = path_] { return disk.list(at).value_or({}).empty(); },
-      scope_.wrap([this](bool is_empty) {
-        if (!is_empty) {
-          on_any_();
+      [&disk = ports_.disk, at = path_] { return disk.list(at).value_or({}); },
+      scope_.wrap([this](const std::vector<std::string>& files) {
+        if (!files.empty()) {
+          on_hosts_({files.begin(), files.end()});
         } else if (!version_) {
           version_ = "";
         }
@@ -95,6 +94,7 @@ void CertificateCache::take(const std::string& version, const Result<http::Respo
   }
   std::map<std::string, std::string> used;
   std::map<std::string, std::string> by_host;
+  std::set<std::string> hosts;
   for (const auto& [host, id] : body["hosts"].members()) {
     const auto found = pem_.find(std::string(id.as_string()));
     if (found == pem_.end()) {
@@ -105,6 +105,7 @@ void CertificateCache::take(const std::string& version, const Result<http::Respo
     if (names::core::is_route_host(host)) {
       used.insert(*found);
       by_host[host] = found->second;
+      hosts.insert(host);
     }
   }
   pem_ = std::move(used);
@@ -113,16 +114,14 @@ void CertificateCache::take(const std::string& version, const Result<http::Respo
       [&disk = ports_.disk, at = path_, all = std::move(by_host)] {
         return write_certificates(disk, at, all);
       },
-      scope_.wrap([this, version](const Status& written) {
+      scope_.wrap([this, version, hosts](const Status& written) {
         if (!written) {
           return retry(written.error().message);
         }
         version_ = version;
         failures_ = 0;
         is_busy_ = false;
-        if (!pem_.empty()) {
-          on_any_();
-        }
+        on_hosts_(hosts);
         refresh();
       }));
 }

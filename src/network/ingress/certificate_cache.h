@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,9 +20,11 @@ namespace synod::ingress {
 
 class CertificateCache final : public names::DirectoryListener {
  public:
-  // `on_any`: there is a certificate; called again and again.
+  // Gets the hosts and wildcards that have a certificate; called again and again.
+  using OnHosts = std::function<void(std::set<std::string>)>;
+
   CertificateCache(const names::NodePorts& ports, const ports::Tls& tls,
-                   names::Directory& directory, std::string path, std::function<void()> on_any);
+                   names::Directory& directory, std::string path, OnHosts on_hosts);
   ~CertificateCache() override { directory_.remove(*this); }
   CertificateCache(const CertificateCache&) = delete;
   CertificateCache& operator=(const CertificateCache&) = delete;
@@ -40,7 +43,7 @@ class CertificateCache final : public names::DirectoryListener {
   http::Client client_;
   names::Directory& directory_;
   const std::string path_;
-  const std::function<void()> on_any_;
+  const OnHosts on_hosts_;
   std::vector<ports::HostPort> schedulers_;
   std::size_t next_ = 0;
   std::size_t failures_ = 0;

@@ -1,5 +1,6 @@
 #include "network/ingress/server.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "network/routing/issuer.h"
@@ -176,12 +177,35 @@ Result<const routing::Entry*, http::Response> Server::route(const http::ProxiedR
     return http::text_response(
         403, "This app restricts access in a way that the ingress cannot enforce.\n");
   }
-  if (found->is_https_only && !request.is_https) {
+  if (!request.is_https && needs_https(*found, host)) {
     http::Response redirect = http::text_response(308, "HTTPS is required.\n");
     redirect.headers.add("Location", "https://" + names::core::plain_host(host) + request.target);
     return redirect;
   }
   return found;
+}
+
+// A certificate implies it, if the port of the redirect is ours and the route does not opt out.
+bool Server::needs_https(const routing::Entry& entry, const std::string& host) const {
+  if (entry.is_https_only || https_hosts_.empty()) {
+    return entry.is_https_only;
+  }
+  const std::string name = names::core::plain_host(host);
+  const std::size_t dot = name.find('.');
+  const bool has_certificate =
+      https_hosts_.contains(name) ||
+      (dot != std::string::npos && https_hosts_.contains("*" + name.substr(dot)));
+  constexpr std::uint16_t https_port = 443;
+  if (!has_certificate || std::ranges::none_of(listeners_, [](const auto& one) {
+        return one->address().port == https_port;
+      })) {
+    return false;
+  }
+  if (entry.rule != nullptr) {
+    return entry.listener != routing::Listener::http;
+  }
+  const names::core::Row* row = directory_.table().find(entry.app);
+  return row != nullptr && !row->app.labels.contains("ingress.https");
 }
 
 void Server::on_finished(const proxy::FinishedRequest& finished) {

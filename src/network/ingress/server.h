@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -50,6 +51,8 @@ class Server final : public names::DirectoryListener, public proxy::Router {
   Status start();
   // One more endpoint. While its port is taken, the others are served all the same.
   void listen_also(const Endpoint& endpoint);
+  // The hosts and wildcards that have a certificate.
+  void set_https_hosts(std::set<std::string> hosts) { https_hosts_ = std::move(hosts); }
   bool is_ready() const { return !listeners_.empty() && !is_stopping_ && !is_cut_off_; }
   // From the majority, whose ingresses serve. Requests that still arrive are served.
   void set_cut_off(bool is_cut_off) { is_cut_off_ = is_cut_off; }
@@ -66,6 +69,7 @@ class Server final : public names::DirectoryListener, public proxy::Router {
   Result<const routing::Entry*, http::Response> route(const http::ProxiedRequest& request) override;
   void on_finished(const proxy::FinishedRequest& finished) override;
 
+  bool needs_https(const routing::Entry& entry, const std::string& host) const;
   Status open();
   Result<std::unique_ptr<ports::Listener>> listen_at(const Endpoint& endpoint);
   void open_extra(const Endpoint& endpoint, bool has_warned);
@@ -82,6 +86,7 @@ class Server final : public names::DirectoryListener, public proxy::Router {
   Counts counts_;
   proxy::Proxy proxy_;
   std::vector<std::unique_ptr<ports::Listener>> listeners_;
+  std::set<std::string> https_hosts_;
   bool is_stopping_ = false;
   bool is_cut_off_ = false;
   std::uint64_t turned_away_ = 0;

@@ -177,10 +177,12 @@ std::unique_ptr<ingress::CertificateCache> cache_certificates(const names::NodeP
   }
   const ingress::Endpoint https = https_endpoint(given, 443);
   return std::make_unique<ingress::CertificateCache>(ports, tls, node.directory(),
-                                                     https.tls.by_host_path, [&, https] {
-                                                       if (given.adds_https) {
+                                                     https.tls.by_host_path,
+                                                     [&, https](std::set<std::string> hosts) {
+                                                       if (given.adds_https && !hosts.empty()) {
                                                          server.listen_also(https);
                                                        }
+                                                       server.set_https_hosts(std::move(hosts));
                                                      });
 }
 
