@@ -106,7 +106,7 @@ class Story:
         demand(status == 200 and url == f'http://{self.master}/', f'ann: {status} {url} {text}')
         for master in self.c.addresses('master'):
             who = json.loads(browser.ask(f'http://{master}/synod/v1/me')[1])['who']
-            demand((who['name'], who['groups']) == ('ann', ['shop']), f'{master} takes ann for {who}')
+            demand((who['name'], who['groups']) == ('sso.ann', ['shop']), f'{master} takes ann for {who}')
         return browser
 
     def then_at_her_terminal(self, browser: Browser) -> None:

@@ -49,11 +49,19 @@ class Site(Accounts):
 
 
 def nobody_gets_a_name_that_has_tokens_or_grants(a: Site) -> None:
-    a.new_token('ci')
-    a.run('rights', 'grant', 'deployer', 'change', '/shop')  # the name in a certificate
-    for name in ('ci', 'deployer', 'synod-services', 'olga'):
-        demand(not a.comes(sub=f'stranger-{name}', preferred_username=name), f'a stranger is {name}')
-    demand('stranger-olga' in a.refusal and '--subject' in a.refusal, f'no way out is named: {a.refusal}')
+    a.new_token('sso.ci')
+    a.run('rights', 'grant', 'sso.deployer', 'change', '/shop')  # the name in a certificate
+    for name in ('ci', 'deployer'):
+        demand(not a.comes(sub=f'stranger-{name}', preferred_username=name), f'a stranger is sso.{name}')
+    demand('stranger-deployer' in a.refusal and '--subject' in a.refusal, f'no way out is named: {a.refusal}')
+
+
+def nobody_gets_the_grants_of_a_local_name(a: Site) -> None:
+    for name in ('synod-services', 'olga', 'later'):
+        who = a.comes(sub=f'stranger-{name}', preferred_username=name)
+        demand(who.get('name') == f'sso.{name}' and not who['places'], f'{who} {a.refusal}')
+    a.run('rights', 'grant', 'later', 'change', '/shop')
+    demand(not a.comes(sub='stranger-later')['places'], 'a stranger has the grants of a name that was unused')
 
 
 def but_an_owner_links_it(a: Site) -> None:
@@ -67,9 +75,9 @@ def but_an_owner_links_it(a: Site) -> None:
 
 
 def the_subject_is_the_identity(a: Site) -> None:
-    demand(a.comes(sub='a', preferred_username='ann').get('name') == 'ann', a.refusal)
+    demand(a.comes(sub='a', preferred_username='ann').get('name') == 'sso.ann', a.refusal)
     demand(not a.comes(sub='b', preferred_username='ann'), 'another account has her name')
-    demand(a.comes(sub='a', preferred_username='anna').get('name') == 'ann', 'renamed, she is somebody else')
+    demand(a.comes(sub='a', preferred_username='anna').get('name') == 'sso.ann', 'renamed, she is somebody else')
 
 
 def an_absent_claim_means_no_groups(a: Site) -> None:
@@ -82,14 +90,14 @@ def an_absent_claim_means_no_groups(a: Site) -> None:
 def they_get_no_password(a: Site) -> None:
     a.comes(sub='d', preferred_username='dan', groups=['shop'])
     for token in (a.session, a.env['SYNOD_TOKEN']):
-        answer = a.ask(a.master(), 'PUT', '/synod/v1/names/dan/password', bearer(token), {'password': PASSWORD})
+        answer = a.ask(a.master(), 'PUT', '/synod/v1/names/sso.dan/password', bearer(token), {'password': PASSWORD})
         demand(answer.status == 403, f'a way past the provider: {answer.status} {answer.text}')
 
 
 def removal_ends_a_session_for_good(a: Site) -> None:
     a.comes(sub='e', preferred_username='eve', groups=['shop'])
     earlier = a.session
-    a.run('user', 'remove', 'eve')
+    a.run('user', 'remove', 'sso.eve')
     demand(a.comes(sub='e', preferred_username='eve', groups=['shop']) and a.is_valid(a.session), a.refusal)
     demand(not a.is_valid(earlier), 'her old session is back')
 
@@ -140,7 +148,7 @@ def google_and_dex_need_no_settings(a: Site) -> None:
         a.provider.scopes_supported = ['openid', 'profile', 'offline_access', *offered]
         a.configure()
         who = a.comes(sub='j', email='jo@example.com', email_verified=True)
-        demand(who.get('name') == 'jo@example.com', a.refusal)
+        demand(who.get('name') == 'sso.jo@example.com', a.refusal)
         demand(a.scope.split() == ['openid', 'profile', *offered], f'scopes: {a.scope}')
     demand(not a.comes(sub='k', email='boss@example.com', email_verified=False), 'an unverified address is a name')
     a.configure(scopes='openid')
@@ -153,5 +161,5 @@ if __name__ == '__main__':
         the_subject_is_the_identity, an_absent_claim_means_no_groups, they_get_no_password,
         removal_ends_a_session_for_good, groups_have_spaces_and_colons, but_an_owner_links_it, the_key_rotates,
         user_info_is_optional, the_client_authenticates_in_one_way, google_and_dex_need_no_settings,
-        nobody_gets_a_name_that_has_tokens_or_grants,
+        nobody_gets_a_name_that_has_tokens_or_grants, nobody_gets_the_grants_of_a_local_name,
     ], masters=1))

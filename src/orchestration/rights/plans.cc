@@ -249,11 +249,13 @@ Result<Writes> service_account_writes(const Asker& asker, const Book& book,
                         asker)(book);
 }
 
-// The name of somebody who logs in at the provider for the first time.
-Status check_first_login(const Book& book, const access::Person& person) {
+// The name of somebody who logs in at the provider for the first time. They may have chosen it
+// there, so a prefix keeps them from one that an administrator will use later.
+Result<std::string> name_at_first_login(const Book& book, access::Person person) {
   if (person.name.empty()) {
     return refuse("the identity provider returned no name");
   }
+  person.name.insert(0, "sso.");
   SYNOD_TRY(check_name(person.name, "name"));
   const auto it = book.names.find(person.name);
   if (it != book.names.end() && !it->second.subject.empty()) {
@@ -269,8 +271,10 @@ Status check_first_login(const Book& book, const access::Person& person) {
         person.subject.substr(person.subject.find(' ') + 1) +
         ": synod user add NAME --subject SUBJECT");
   }
-  return book.names.size() < limits::rights_names.value ? Status()
-                                                        : wrong(limits::past(limits::rights_names));
+  if (book.names.size() >= limits::rights_names.value) {
+    return wrong(limits::past(limits::rights_names));
+  }
+  return person.name;
 }
 
 // Sessions of whoever had the name before, even with the same subject, stay invalid.
@@ -456,10 +460,11 @@ std::string linked_name(const Book& book, const access::Person& person) {
 Plan to_person(access::Person person, std::int64_t now_ms) {
   return [=](const Book& book) -> Result<Writes> {
     constexpr std::int64_t day_ms = 24LL * 3600 * 1000;
-    const auto it = book.names.find(linked_name(book, person));
+    std::string name = linked_name(book, person);
+    const auto it = book.names.find(name);
     access::Name made = it == book.names.end() ? access::Name() : it->second;
     if (it == book.names.end()) {
-      SYNOD_TRY(check_first_login(book, person));
+      SYNOD_TRY_ASSIGN(name, name_at_first_login(book, person));
       link(&made, person.subject, now_ms);
     }
     made.seen_ms = std::max(made.seen_ms, now_ms - now_ms % day_ms);
@@ -470,7 +475,6 @@ Plan to_person(access::Person person, std::int64_t now_ms) {
       return wrong(limits::past(limits::rights_groups) + ": the first one over the limit is " +
                    made.groups[limits::rights_groups.value]);
     }
-    const std::string& name = it == book.names.end() ? person.name : it->first;
     return it != book.names.end() && it->second == made
                ? Writes()
                : Writes{{"names/" + name, access::record_of(made)}};

@@ -429,10 +429,10 @@ TEST_F(RightsTest, a_name_of_the_provider_s_belongs_to_one_person) {
   access::Person other = ann;
   other.subject = "https://a 2";
   EXPECT_EQ(change(first, to_person(ann, 5)), "");
-  EXPECT_EQ(first.doors->book()->names.at("ann").groups, std::vector<std::string>{"shop"})
+  EXPECT_EQ(first.doors->book()->names.at("sso.ann").groups, std::vector<std::string>{"shop"})
       << "no grant can name the other one";
   EXPECT_THAT(change(first, to_person(other, 5)), HasSubstr("belongs to another account"));
-  EXPECT_EQ(change(first, to_name("olga", {{}, "scrypt:..."}, root())), "");
+  EXPECT_EQ(change(first, to_name("sso.olga", {{}, "scrypt:..."}, root())), "");
   other.name = "olga";
   EXPECT_THAT(change(first, to_person(other, 5)), HasSubstr("with a password"));
 }
