@@ -31,12 +31,7 @@ struct Measured {
   std::optional<ports::Space> disk;
   std::map<core::ExecutorKey, ports::Usage> executors;
   WallTime executors_at;  // these may be kept from an earlier time
-  bool leaving = false;   // whoever may write to work_dir wants this machine empty
 };
-
-// In work_dir: while it is there the agent takes no new tasks. `synod leave` makes it, for whom no
-// master need answer: without certificates they hear operators of their own machine alone.
-inline constexpr char leaving_file[] = "leaving";
 
 // Each executor adds to it, so that measuring costs about the same however many there are.
 Duration usage_interval(std::size_t executors);

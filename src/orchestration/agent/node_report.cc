@@ -200,10 +200,8 @@ void Node::measure_now() {
   });
   ports::submit(
       ports_.lane, ports_.files_lane,
-      [what, host = &ports_.host, processes = &ports_.processes, disk = &ports_.disk] {
-        Measured result = measure(*host, *processes, *what);
-        result.leaving = disk->exists(what->work_dir + "/" + leaving_file).value_or(false);
-        return result;
+      [what, host = &ports_.host, processes = &ports_.processes] {
+        return measure(*host, *processes, *what);
       },
       back);
 }
@@ -273,8 +271,6 @@ void Node::set_pressure() {
     pressure.reason = "the disk of --work_dir is full";
   } else if (!why_disk_low_.empty()) {
     pressure.reason = why_disk_low_;
-  } else if (last_.leaving) {
-    pressure.reason = "its machine is leaving the cluster";
   }
   if (!(pressure == core_->pressure())) {
     step(core::PressureChanged{pressure});

@@ -296,7 +296,6 @@ struct Note {
 // Everything of this agent has ended as it was told to.
 struct Exit {
   std::string reason;
-  bool machine_stops = false;
 };
 
 SYNOD_ONE_OF(Effect, Persist, Spawn, Release, Watch, Destroy, ArrangeVolumes, ToExecutor, Subscribe,

@@ -62,7 +62,7 @@ void Core::advance_machine_stop() {
   if ((is_heard && durable_seq_ == last_seq_) || now_ >= machine_stop_deadline_) {
     machine_stop_ = MachineStop::done;
     machine_stop_deadline_ = Instant::max();
-    emit(Exit{"the machine is shutting down", true});
+    emit(Exit{"the machine is shutting down"});
   }
 }
 
