@@ -36,6 +36,7 @@ synod_machines_test(acme_machines 1200 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DI
 synod_machines_test(compose_team 900 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/compose_team.py")
 synod_machines_test(compose_firewall 900 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/compose_firewall.py")
 synod_machines_test(compose_upgrade 2400 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/compose_upgrade.py" --old last)
+synod_machines_test(defaults_upgrade 2400 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/defaults_upgrade.py" --old last)
 synod_machines_test(rejoin_upgrade 2400 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/rejoin_upgrade.py" --old last)
 synod_machines_test(volume_upgrade 2400 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/volume_upgrade.py" --old last)
 synod_machines_test(image_volumes_upgrade 2400 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/image_volumes_upgrade.py" --old last)
@@ -50,7 +51,7 @@ set_tests_properties(system_page_upgrades PROPERTIES TIMEOUT 2400)
 # The first of these to run builds the last release.
 synod_machines_test(release_upgrade 2400 HUNT ${machines} manual upgrades --old last)
 set_tests_properties(system_compose_upgrade system_rejoin_upgrade system_release_upgrade system_volume_upgrade
-  system_image_volumes_upgrade system_cluster_life PROPERTIES RESOURCE_LOCK last_release)
+  system_image_volumes_upgrade system_cluster_life system_defaults_upgrade PROPERTIES RESOURCE_LOCK last_release)
 # Fixed seeds: see README.md.
 foreach(day leader-lost removed-while-cut-off drained-while-cut-off job-cut-off task-ports-closed drain-during-failover
     compose-during-failover 4 12 14)
