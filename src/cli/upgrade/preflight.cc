@@ -6,6 +6,7 @@
 
 #include "cli/client/state_quotas.h"
 #include "cli/upgrade/changed_defaults.h"
+#include "cli/upgrade/namespace_limits.h"
 #include "cli/upgrade/team_boundaries.h"
 #include "orchestration/operations/gated_features.h"
 #include "orchestration/operations/release_gate.h"
@@ -40,6 +41,33 @@ Result<json::Value> ask_scheduler(Session& session, const Target& target, http::
   return json::parse(answer.body, {.size_bytes_max = answer.body.size(), .values_max = SIZE_MAX});
 }
 
+// Nodes that 0.7.0 or earlier set up may lack these protections.
+std::vector<DefaultChange> changes_for_old_nodes(Session& session, const Target& target) {
+  std::vector<DefaultChange> changes;
+  const json::Value open = ask_master(session, target, "/synod/v1/notices").value_or({});
+  for (const json::Value& notice : open["notices"].items()) {
+    if (notice["id"].as_string() == "task_hardening") {
+      changes.push_back({fmt::format(
+          "{}. From their next start on they will be hardened (docs/task-isolation.md)",
+          notice["text"].as_string())});
+    }
+  }
+  const json::Value cluster = ask_master(session, target, "/synod/v1/cluster").value_or({});
+  for (const json::Value& agent : cluster["agents"].items()) {
+    const auto node =
+        session.get(std::string(cluster["leader"]["address"].as_string()),
+                    fmt::format("/synod/v1/agents/{}/synod/v1/node", agent["id"].as_string()));
+    if (node && !(*node)["disk_guard"].as_bool()) {
+      changes.push_back({fmt::format(
+          "{}, like all other nodes, will get the disk guard: with access control it stops a "
+          "namespace that fills the disk, and tasks have no io_uring (docs/quotas.md)",
+          agent["name"].as_string())});
+      break;
+    }
+  }
+  return changes;
+}
+
 // None once every node has this release.
 Result<std::vector<DefaultChange>> changed_defaults(Session& session, const Target& target) {
   SYNOD_TRY_ASSIGN(
@@ -59,12 +87,20 @@ Result<std::vector<DefaultChange>> changed_defaults(Session& session, const Targ
   changes.append_range(changes_for_images(apps["apps"]));
   changes.append_range(changes_for_networks(apps["apps"]));
   changes.append_range(changes_for_temporary_paths(apps["apps"]));
-  changes.append_range(changes_for_coordinators(read_state_quotas(session, target)));
+  const json::Value quotas = read_state_quotas(session, target);
+  changes.append_range(changes_for_coordinators(quotas));
+  changes.append_range(changes_for_default_quotas(quotas));
+  changes.append_range(changes_for_old_nodes(session, target));
+  request.target = "/synod/v1/certificates";
+  SYNOD_TRY_ASSIGN(const json::Value certificates, ask_scheduler(session, target, request));
+  changes.append_range(changes_for_certificates(certificates));
   request.target = "/v1/jobs?embed=schedules";
   SYNOD_TRY_ASSIGN(const json::Value jobs, ask_scheduler(session, target, request));
   for (const json::Value& job : jobs.items()) {
     changes.append_range(changes_for_job(job));
   }
+  SYNOD_TRY_ASSIGN(const json::Value rights, ask_master(session, target, "/synod/v1/rights"));
+  changes.append_range(changes_for_limits(rights, apps["apps"], jobs));
   return changes;
 }
 
