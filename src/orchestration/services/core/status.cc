@@ -155,6 +155,14 @@ bool wants_revert(const Core::Entry& entry) {
   return entry.app.auto_revert || (has_failed_pull(entry) && !entry.app.canary.empty());
 }
 
+// The version to which its failed deployment is to be rolled back.
+std::optional<App> revert_target(const Core& core, const Core::Entry& entry) {
+  const VersionMark* own = mark_of(entry.status, entry.app.configured_ms);
+  const bool may_revert = wants_revert(entry) && !entry.status.deployments.back().is_revert &&
+                          (own == nullptr || !own->is_stable);
+  return may_revert ? last_stable_version(core, entry.app.name) : std::nullopt;
+}
+
 // Fewer instances were part of what has failed, unless the app was scaled afterwards.
 std::uint32_t instances_after_revert(const Core::Entry& entry) {
   const bool is_scaled = entry.app.scaled_ms > entry.app.configured_ms;
@@ -420,11 +428,7 @@ std::optional<Instant> Core::assess_deployment(Entry& entry, const Census& censu
 // success.
 std::optional<Instant> Core::fail_deployment(Entry& entry, const Cause& cause, Instant now,
                                              Effects& effects) {
-  const VersionMark* own = mark_of(entry.status, entry.app.configured_ms);
-  const bool may_revert = wants_revert(entry) && !entry.status.deployments.back().is_revert &&
-                          (own == nullptr || !own->is_stable);
-  const std::optional<App> target =
-      may_revert ? last_stable_version(*this, entry.app.name) : std::nullopt;
+  const std::optional<App> target = revert_target(*this, entry);
   const std::string obstacle = target ? why_leaves_newest_data(*this, *target, {}) : "";
   if (target && obstacle.empty()) {
     effects.push_back(Note{entry.app.name, 0, "went_back",
