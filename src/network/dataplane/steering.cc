@@ -252,7 +252,6 @@ void Steering::probe() {
                                             stream.error().message);
                         needs_whole_table_ = true;
                         apply_later(Duration());
-                        handler_.lost();
                       }
                     });
 }
