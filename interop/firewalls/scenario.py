@@ -32,7 +32,7 @@ CURL = ['curl', '-s', '-m', '3', '--noproxy', '*']
 DOCKER = ['/usr/bin/docker', '--host=unix:///run/docker.sock']
 CGROUP = f'synod-firewalls-{os.getpid()}'
 ZONE = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../package/firewalld/synod.xml')
-OPEN = ['2181/tcp', '5050/tcp', '5051/tcp', '8080/tcp', '31000-32000/tcp', '8487/udp']  # docs/production.md
+OPEN = ['2181/tcp', '5050/tcp', '5051/tcp', '8080/tcp', '31000-32000/tcp', '8487-8489/udp']  # docs/production.md
 
 
 class Outside(http.server.BaseHTTPRequestHandler):

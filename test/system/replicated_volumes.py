@@ -7,6 +7,7 @@ import sys
 
 from compose_rig import busybox_files, image_of
 from machines import faults, prometheus, sandbox
+from machines.capture import readable
 from machines.checks import demand, eventually
 from machines.ledger import LABELS, Ledger, copies
 from volume_catalog import WAIT, has, holds, write
@@ -34,6 +35,14 @@ def creation(rig, db):
     demand(rig.ask('volume ls')['replicated'][0]['id'] not in rig.laptop.attempt('synod volume ls', 'pia').stdout,
            'another team sees it')
     rig.synod('volume replicate db --off', user='pia', code=1)
+
+
+def encryption(rig, db):
+    (primary, standby), path = db.copies(), '/var/lib/synod/agent/volumes/db/planted'
+    with readable(rig, standby, 'planted-word') as seen:
+        primary.shell(f'yes planted-word | head -n 2000 >{path}; sync {path}; rm {path}')
+    demand(db.copies() == [primary, standby], 'the copies have changed')
+    demand(not seen, 'a write is readable between the copies')
 
 
 def power_cut(rig, db):
@@ -246,8 +255,8 @@ def image_volume(rig, _):
     survives_a_switchover()
 
 
-CHECKS = (power_cut, partition, second_team, agent_restart, drain, failed_disk, growth, backup, both_lose_power,
-          lost_standby, conversion, shutdown, removal, image_volume, compose_project)
+CHECKS = (encryption, power_cut, partition, second_team, agent_restart, drain, failed_disk, growth, backup,
+          both_lose_power, lost_standby, conversion, shutdown, removal, image_volume, compose_project)
 
 
 def test(rig, check):

@@ -10,6 +10,7 @@
 #include "server/config/escaped_output.h"
 #include "server/config/installed.h"
 #include "server/config/networks_in_use.h"
+#include "server/processes/join_start.h"
 
 namespace synod::cli {
 
@@ -45,6 +46,11 @@ Status check_own_address(Session& session, const std::string& host) {
 }
 
 namespace {
+
+constexpr char finds_wireguard[] = R"sh(exec >/dev/null 2>&1
+PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+command -v ip && command -v wg &&
+  { command -v wireguard-go || unshare --net ip link add trial type wireguard; })sh";
 
 // Something in the range that this machine talks to; "": nothing is known.
 std::string use_within(const std::string& range) {
@@ -105,6 +111,11 @@ std::string own_overlay(ports::Disk& disk, const NodePaths& paths) {
 
 Status check_overlay(Session& session, const std::string& range, const std::string& host) {
   SYNOD_TRY(check_overlay_range(session, range, host));
+  if (!range.empty() && !run_program(session, {"/bin/sh", "-c", finds_wireguard})) {
+    return Error{ErrorCode::unsupported,
+                 "nodes encrypt their traffic with WireGuard: install the packages iproute2, "
+                 "wireguard-tools and, unless the kernel has the module, wireguard-go"};
+  }
   if (const std::string used = use_within(range); !used.empty()) {
     stdio::println(
         stderr,

@@ -653,9 +653,8 @@ Status PortableFiles::scan(const json::Value::Array& apps, const std::set<std::s
       SYNOD_TRY_ASSIGN(const std::string former, check_new_type(path, apps, services));
       SYNOD_TRY_ASSIGN(const std::string fate, scan_volume(path, apps, services));
       line = fmt::format("the volume {} ({}) {}{}", one.volume,
-                         open_.project.is_replicated ? "two copies; their traffic is not encrypted"
-                                                     : "one node; back it up",
-                         fate, former);
+                         open_.project.is_replicated ? "two copies" : "one node; back it up", fate,
+                         former);
     } else if (one.kind == PathKind::of_one_node) {
       line = fmt::format("a host path, not replicated; it ties {} to one node",
                          fmt::join(one.services, ", "));

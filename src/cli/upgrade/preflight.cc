@@ -8,6 +8,7 @@
 #include "cli/upgrade/changed_defaults.h"
 #include "cli/upgrade/namespace_limits.h"
 #include "cli/upgrade/team_boundaries.h"
+#include "cli/upgrade/tunnel_ports.h"
 #include "orchestration/operations/gated_features.h"
 #include "orchestration/operations/release_gate.h"
 #include "server/calls/services_client.h"
@@ -205,7 +206,8 @@ bool staged_package_fits() {
     return true;
   }
   Session session;
-  if (!run_program(session, {"/bin/sh", "-c", run_staged_preinst})) {
+  if (!run_program(session, {"/bin/sh", "-c", run_staged_preinst}) ||
+      !tunnel_ports_are_open(session)) {
     return false;
   }
   const Status passed = run_preflight(session);

@@ -26,6 +26,13 @@ Dataplane::Dataplane(const DataplanePorts& ports, names::Directory& directory,
     start_virtual_ips(ports, directory);
   }
   refresh_addresses();
+  if (options_.tunnel) {
+    tunnel_ = std::make_unique<Tunnel>(Tunnel::Host{lane_, network_, ports.processes,
+                                                    ports.tunnel_environment, ports.tunnel_applied},
+                                       directory, *options_.tunnel);
+    tunnel_probe_ = std::make_unique<TunnelProbe>(lane_, ports.listening_datagrams, tunnel_->plan(),
+                                                  options_.address);
+  }
   if (options_.overlay) {
     overlay_ = std::make_unique<Overlay>(lane_, ports.processes, directory, *options_.overlay,
                                          options_.address, options_.overlay_subnet);
@@ -68,6 +75,11 @@ void Dataplane::start_virtual_ips(const DataplanePorts& ports, names::Directory&
     handler.unavailable = [this] {
       virtual_ips_->on_replaced();
       dns_->answer_waiting();
+    };
+    handler.lost = [this] {
+      if (tunnel_ != nullptr) {
+        tunnel_->repair();
+      }
     };
     steering_ = std::make_unique<Steering>(lane_, network_, ports.listening_datagrams,
                                            ports.processes, *options_.steering, handler);
@@ -186,6 +198,9 @@ std::vector<names::PortFailure> Dataplane::failures(std::size_t count_max) const
   if (virtual_ips_ != nullptr) {
     all = virtual_ips_->failures(count_max);
   }
+  if (tunnel_probe_ != nullptr) {
+    all.append_range(tunnel_probe_->failures(count_max - all.size()));
+  }
   if (overlay_probe_ != nullptr) {
     const auto more = overlay_probe_->failures(count_max - all.size());
     all.append_range(more);
@@ -211,14 +226,21 @@ void Dataplane::retire(const Successor& successor) {
   if (coordinators_ != nullptr && successor.steers) {
     coordinators_->drain();
   }
+  if (tunnel_ != nullptr && successor.has_tunnel) {
+    tunnel_->freeze();
+  }
+  tunnel_probe_.reset();
   overlay_probe_.reset();
   firewall_probe_.reset();
   gateway_.drain();
 }
 
 void Dataplane::uninstall(std::function<void()> done) {
-  auto then = [this, done = std::move(done)] {
-    overlay_ != nullptr ? overlay_->uninstall(done) : done();
+  auto last = [this, done = std::move(done)] {
+    tunnel_ != nullptr ? tunnel_->uninstall(done) : done();
+  };
+  auto then = [this, last = std::move(last)] {
+    overlay_ != nullptr ? overlay_->uninstall(last) : last();
   };
   if (steering_ != nullptr) {
     steering_->uninstall(std::move(then));

@@ -1,4 +1,5 @@
-// DNS, virtual IPs and the container overlay of one machine, by the table in a Directory.
+// DNS, virtual IPs, the container overlay and the tunnel of one machine, by the table in a
+// Directory.
 //
 // Threads  Confined to its Lane, where DNS and UDP are served; connections go to the workers.
 #pragma once
@@ -16,6 +17,8 @@
 #include "network/dataplane/overlay.h"
 #include "network/dataplane/overlay_probe.h"
 #include "network/dataplane/standby_addresses.h"
+#include "network/dataplane/tunnel.h"
+#include "network/dataplane/tunnel_probe.h"
 #include "network/dataplane/virtual_ips.h"
 #include "network/names/dns_server.h"
 
@@ -32,6 +35,9 @@ struct DataplanePorts {
   std::vector<Worker*> workers;
   names::calls::Sink& counts;
   names::calls::CallerFinder* finder = nullptr;
+  // See Tunnel::Host.
+  std::vector<std::string> tunnel_environment = {};
+  std::function<void(const TunnelPlan&)> tunnel_applied = {};
 };
 
 struct DataplaneOptions {
@@ -42,6 +48,7 @@ struct DataplaneOptions {
   std::optional<CoordinatorRelayOptions> coordinators;  // needs `steering`
   std::optional<names::core::IpRange> overlay;
   std::string overlay_subnet;  // empty: it follows from `address`
+  std::optional<TunnelOptions> tunnel;
 
   // These answer for the cluster's zones alone.
   std::vector<ports::Address> dns_of_machine;
@@ -56,6 +63,7 @@ struct DataplaneOptions {
 struct Successor {
   bool steers = true;
   bool has_overlay = true;
+  bool has_tunnel = true;
 };
 
 class Dataplane {
@@ -75,6 +83,14 @@ class Dataplane {
 
   // A successor has the listeners and the kernel's rules. Connections to apps are still carried.
   void retire(const Successor& successor);
+  // Whether it has the tunnel, which retire() leaves running.
+  bool holds_tunnel() const { return tunnel_ != nullptr && !tunnel_->is_frozen(); }
+  // Whether other machines still send into it.
+  bool is_tunnel_expected() const { return !tunnel_->plan().is_listed_without_key; }
+  void leave_tunnel_to_successor() { tunnel_->freeze(); }
+  void remove_tunnel() {
+    tunnel_->uninstall([] {});
+  }
   // Removes what it has put into the kernel, unless retired. `done` is called on a later turn.
   void uninstall(std::function<void()> done);
 
@@ -92,6 +108,8 @@ class Dataplane {
   std::unique_ptr<Steering> steering_;
   std::unique_ptr<VirtualIps> virtual_ips_;
   std::unique_ptr<CoordinatorRelay> coordinators_;
+  std::unique_ptr<Tunnel> tunnel_;
+  std::unique_ptr<TunnelProbe> tunnel_probe_;
   std::unique_ptr<Overlay> overlay_;
   std::unique_ptr<OverlayProbe> overlay_probe_;
   std::unique_ptr<FirewallProbe> firewall_probe_;

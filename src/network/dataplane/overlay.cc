@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "network/dataplane/overlay_routes.sh.h"
+#include "network/dataplane/tunnel_plan.h"
 
 namespace synod::dataplane {
 namespace {
@@ -18,7 +19,7 @@ using names::core::IpRange;
 constexpr Duration overlay_refresh_interval = Duration::seconds(30);
 // Callers of a lost node's containers fail at once for so long, and do not wait for a timeout.
 constexpr Duration departed_subnet_closed_for = Duration::seconds(3600);
-constexpr std::string_view agent_rows = "@agent/";
+constexpr int vxlan_overhead_bytes = 50;
 
 std::string overlay_mac(const std::string& machine) {
   const std::uint32_t address = names::core::parse_ipv4(machine).value_or(0);
@@ -48,6 +49,7 @@ std::string overlay_script(const IpRange& own, const std::string& machine, const
   }
   return fmt::format(
       R"sh(set -e
+{functions}
 # Behind NAT no interface has the address, and one that is routed may be on any interface.
 source=
 [ -z "$(ip -o -4 addr show to {machine}/32)" ] || source="local {machine}"
@@ -71,17 +73,19 @@ table ip synod_overlay {{
   }}
 }}
 END
-if ! ip -o addr show dev synodvx 2>/dev/null | grep -qF ' {own}/32 '; then
+if ! ip -o addr show dev synodvx 2>/dev/null | grep -qF ' {own}/32 ' ||
+  ! ip -d -o link show synodvx | grep -qw gbp; then
+  hold_overlay '{subnets}'
   ip link del synodvx 2>/dev/null || true
-  ip link add synodvx address {mac} type vxlan id 87 $source dstport {port} nolearning
+  # Source NAT in the tunnel would spoil a checksum, and WireGuard has its own.
+  ip link add synodvx address {mac} type vxlan id 87 $source dstport {port} nolearning noudpcsum gbp
   ip addr add {own}/32 dev synodvx
 fi
 ip -batch - <<END
-link set synodvx ${{mtu:+mtu $((mtu - 50))}} up
+link set synodvx ${{mtu:+mtu $((mtu - {overhead}))}} up
 {neighbors}END
 bridge -batch - <<END
 {destinations}END
-{functions}
 route_overlay '{subnets}' '{closed}' '{senders}'
 )sh",
       fmt::arg("machine", machine),
@@ -90,7 +94,8 @@ route_overlay '{subnets}' '{closed}' '{senders}'
       fmt::arg("mac", overlay_mac(machine)), fmt::arg("own", own.at(0)),
       fmt::arg("closed", fmt::join(closed, " ")), fmt::arg("neighbors", neighbors),
       fmt::arg("functions", overlay_routes_sh), fmt::arg("destinations", destinations),
-      fmt::arg("subnets", subnets));
+      fmt::arg("subnets", subnets),
+      fmt::arg("overhead", vxlan_overhead_bytes + tunnel_overhead_bytes));
 }
 
 }  // namespace

@@ -1,6 +1,6 @@
 // Makes containers reachable from every machine: each machine has a /24 of the overlay's range, and
 // a VXLAN device with a route to that of every other agent in the table. The rest of the range
-// keeps the routes that it had.
+// keeps the routes that it had. The tunnel (tunnel.h) carries its packets.
 //
 // A machine's MAC address follows from its own address, and so does its subnet unless the table
 // names another. If two machines claim a subnet, that is reported, and it stays with the one that
@@ -15,6 +15,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "network/dataplane/command.h"
 #include "network/names/core/subnets.h"
@@ -24,6 +25,7 @@ namespace synod::dataplane {
 
 // Not IANA's 4789: our filter would drop the packets of Docker's and Calico's overlays.
 inline constexpr int overlay_port = 8487;
+inline constexpr std::string_view agent_rows = "@agent/";  // of the table
 
 using Subnets = std::map<std::string, names::core::IpRange>;  // by the address of their machine
 

@@ -1,4 +1,13 @@
 # shellcheck shell=sh
+# hold_overlay PEERS: drops what would take the default route while a device that is in use is replaced. Senders repeat
+# it, whereas a router's ICMP error would end their connections.
+hold_overlay() {
+  [ -n "$1" ] && ip link show synodvx >/dev/null 2>&1 || return 0
+  trap 'nft flush chain ip synod_overlay held' EXIT
+  nft "add chain ip synod_overlay held { type filter hook postrouting priority -1; }
+    add rule ip synod_overlay held oifname != synodvx ip daddr { $(echo "${1# }" | tr ' ' ,) } drop"
+}
+
 # route_overlay PEERS CLOSED NODES: routes the subnets PEERS into the overlay, makes the subnets CLOSED unreachable,
 # and removes our other routes. A subnet is left alone if it holds one of the addresses NODES, a name server, or
 # the destination or gateway of somebody else's route; then the function fails, after it has done the rest.

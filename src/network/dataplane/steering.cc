@@ -252,6 +252,7 @@ void Steering::probe() {
                                             stream.error().message);
                         needs_whole_table_ = true;
                         apply_later(Duration());
+                        handler_.lost();
                       }
                     });
 }

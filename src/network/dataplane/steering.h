@@ -41,6 +41,7 @@ class Steering {
     std::function<void()> applied;  // or failed to: see trouble()
     // The very first installation failed, and no predecessor had rules: this machine cannot do it.
     std::function<void()> unavailable;
+    std::function<void()> lost = [] {};  // the rules are gone, and probably others' too
   };
 
   Steering(ports::Lane& lane, ports::Network& network, ports::DatagramNetwork& datagrams,

@@ -33,6 +33,7 @@ void PortReports::look() {
                                    {"address", address},
                                    {"reason", one.reason},
                                    {"firewall", one.is_by_firewall},
+                                   {"tunnel", one.tunnel},
                                    {"overlay_peer", one.overlay_peer}}));
   }
   http::Request request;

@@ -21,6 +21,9 @@ inline constexpr char port_reports_path[] = "/synod/v1/port_failures";
 inline constexpr Duration port_report_interval = Duration::seconds(10);
 inline constexpr std::size_t port_failures_max = 100;  // in one report
 
+inline constexpr char tunnel_is_silent[] = "silent";
+inline constexpr char tunnel_loses_large_packets[] = "mtu";
+
 // An address of an app at which its callers do not reach it.
 struct PortFailure {
   std::string app;
@@ -28,6 +31,7 @@ struct PortFailure {
   std::string reason;
   std::string overlay_peer = {};  // the machine that the overlay does not reach, if that is why
   bool is_by_firewall = false;
+  std::string tunnel = {};  // what is wrong with that to `overlay_peer`; then there is no app
 
   friend bool operator==(const PortFailure&, const PortFailure&) = default;
 };

@@ -42,7 +42,7 @@ void judge_driver_options(const Node& network, Verdicts* verdicts) {
     } else if (option.key != mtu_option &&
                (usual == defaults.end() || usual->second != option.text)) {
       verdicts->reject(option, "networks." + network.key + ".driver_opts." + option.key,
-                       option.key == "encrypted" ? "traffic between containers is not encrypted"
+                       option.key == "encrypted" ? "remove it: the overlay is always encrypted"
                                                  : "is not supported");
     }
   }

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "network/names/core/subnets.h"
+#include "network/names/core/tunnel_keys.h"
 #include "platform/http/members.h"
 
 namespace synod::services {
@@ -105,10 +106,12 @@ void OtherNames::put(const std::string& row, Instances instances) {
     told.name = row;
     const names::core::Row* before = directory_.table().find(row);
     for (const auto& [id, instance] : instances) {
-      const auto& subnets =
-          present_.contains(id) || before == nullptr ? subnets_ : before->app.labels;
-      if (const auto subnet = subnets.find(id); subnet != subnets.end()) {
-        told.labels.insert(*subnet);
+      const auto& labels =
+          present_.contains(id) || before == nullptr ? labels_ : before->app.labels;
+      for (const std::string& name : {id, names::core::tunnel_key_label(id)}) {
+        if (const auto label = labels.find(name); label != labels.end()) {
+          told.labels.insert(*label);
+        }
       }
     }
     directory_.edit().put(std::move(told), std::move(instances));
@@ -176,7 +179,10 @@ const Instance* OtherNames::mark_present(const json::Value& agent) {
     return nullptr;
   }
   if (const json::Value* subnet = agent["attributes"].find(names::core::subnet_attribute)) {
-    subnets_[id] = subnet->as_string();
+    labels_[id] = subnet->as_string();
+  }
+  if (const json::Value* key = agent["attributes"].find(names::core::tunnel_key_attribute)) {
+    labels_[names::core::tunnel_key_label(id)] = key->as_string();
   }
   return &(present_[id] = server_at(id, host, host_in_pid(pid), port_in_pid(pid)));
 }
@@ -203,7 +209,7 @@ void OtherNames::heard_summary(const json::Value& summary) {
   std::map<std::string, Instances> agents;  // by name: several may share a machine
   expected_.emplace();
   present_.clear();
-  subnets_.clear();
+  labels_.clear();
   sources_.agents_digest(std::string(summary["agents_digest"].as_string()));
   std::set<std::string> credentials;
   for (const json::Value& credential : summary["agent_user_credentials"].items()) {
@@ -215,6 +221,7 @@ void OtherNames::heard_summary(const json::Value& summary) {
       agents[one->host][one->id] = *one;
     }
   }
+  keep_unreachable_keys(summary["unreachable_agents"]);
   missing_.clear();
   const std::string folder = names::core::other_row("agent") + "/";
   const names::core::Rows& rows = directory_.table().rows();
@@ -241,6 +248,44 @@ void OtherNames::heard_summary(const json::Value& summary) {
           [this, name](const json::Value& answer) { heard_tasks(name, answer); });
     }
   }
+}
+
+// Before their own rows go.
+void OtherNames::keep_unreachable_keys(const json::Value& ids) {
+  const names::core::Row* before = directory_.table().find(names::core::unreachable_keys_row);
+  const auto kept = before != nullptr ? before->app.labels : std::map<std::string, std::string>();
+  auto known = kept;
+  const std::string folder = names::core::other_row("agent") + "/";
+  const names::core::Rows& rows = directory_.table().rows();
+  for (auto it = rows.lower_bound(folder); it != rows.end() && it->first.starts_with(folder);
+       ++it) {
+    const auto& labels = it->second.app.labels;
+    for (const auto& [id, instance] : it->second.instances) {
+      if (const auto key = labels.find(names::core::tunnel_key_label(id)); key != labels.end()) {
+        known[id] = instance.address + " " + key->second;
+      }
+    }
+  }
+  names::core::App row;
+  row.name = names::core::unreachable_keys_row;
+  for (const json::Value& id : ids.items()) {
+    row.labels.insert(known.extract(std::string(id.as_string())));
+  }
+  // Another agent has replaced it.
+  std::erase_if(row.labels, [this](const auto& lost) {
+    return std::ranges::any_of(present_, [&lost](const auto& one) {
+      return lost.second.starts_with(one.second.address + " ");
+    });
+  });
+  if (row.labels == kept) {
+    return;
+  }
+  if (row.labels.empty()) {
+    directory_.edit().remove(row.name);
+  } else {
+    directory_.edit().put(std::move(row), {});
+  }
+  sources_.changed();
 }
 
 void OtherNames::doubt(const std::set<std::string>& agents) {

@@ -58,6 +58,7 @@ class OtherNames {
   // Null if the master's description is incomplete.
   const names::core::Instance* mark_present(const json::Value& agent);
   void heard_summary(const json::Value& summary);
+  void keep_unreachable_keys(const json::Value& ids);
   void heard_tasks(const std::string& framework, const json::Value& answer);
   // Those that a list has not named.
   void doubt(const std::set<std::string>& agents);
@@ -71,7 +72,7 @@ class OtherNames {
   std::map<std::string, names::core::Instance> present_;  // agents that the master has heard
   std::set<std::string> missing_;                         // that it had heard before
   std::optional<std::set<std::string>> expected_;         // since the last list, if there was one
-  std::map<std::string, std::string> subnets_;            // of present agents that name one
+  std::map<std::string, std::string> labels_;             // of the rows of present agents
   Instant ask_again_at_;
   std::vector<std::unique_ptr<http::Call>> calls_;
   ports::TimerId timer_;

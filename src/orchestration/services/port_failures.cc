@@ -53,7 +53,9 @@ http::Response PortFailures::take(const http::Request& request) {
   Report report{now + names::port_report_interval * 3, {}};
   const std::string_view machine = (*json)["machine"].as_string().substr(0, 253);
   for (const json::Value& failure : (*json)["failures"].items()) {
-    if (report.by_app.size() < names::port_failures_max) {
+    if (const std::string_view fault = failure["tunnel"].as_string(); !fault.empty()) {
+      report.tunnel.emplace(failure["reason"].as_string(), fault == names::tunnel_is_silent);
+    } else if (report.by_app.size() < names::port_failures_max) {
       const auto words = report.by_app.emplace(
           failure["app"].as_string(),
           fmt::format("on {} requests to {} do not reach this app: {}", machine,
@@ -73,7 +75,7 @@ http::Response PortFailures::take(const http::Request& request) {
   }
   const std::string reporter((*json)["reporter"].as_string());
   reports_.erase(reporter);
-  if (!report.by_app.empty() && reports_.size() < reporters_max) {
+  if ((!report.by_app.empty() || !report.tunnel.empty()) && reports_.size() < reporters_max) {
     reports_.emplace(reporter, std::move(report));
   }
   return {204, {}, ""};
@@ -115,7 +117,28 @@ std::string PortFailures::firewall_failure() const {
   return "";
 }
 
+// Silence counts only if both machines report it. Otherwise one of them is down, which has its own
+// condition.
+std::string PortFailures::tunnel_failure() const {
+  std::set<std::string_view> reported;
+  std::set<std::string_view> shown;
+  for (const auto& [reporter, report] : reports_) {
+    for (const auto& [words, is_silent] : report.tunnel) {
+      if (report.expires > lane_.now() && (!is_silent || !reported.insert(words).second)) {
+        shown.insert(words);
+      }
+    }
+  }
+  return shown.empty()       ? ""
+         : shown.size() == 1 ? std::string(*shown.begin())
+                             : fmt::format("{} (pairs of nodes with such a fault: {})",
+                                           *shown.begin(), shown.size());
+}
+
 std::string PortFailures::overlay_failure() const {
+  if (std::string below = tunnel_failure(); !below.empty()) {
+    return below;
+  }
   constexpr std::size_t shown_max = 3;
   std::set<std::string_view> shown;
   std::size_t count = 0;

@@ -26,7 +26,7 @@ class PortFailures {
   std::vector<std::string> of(const std::string& app) const;
   // By the path of an app, one of its ports that a node could not open, in words.
   std::map<std::string, std::string> unpublished() const;
-  // Between which machines the overlay fails, in words; empty if it works.
+  // Between which machines the tunnel or the overlay fails, in words; empty if it works.
   std::string overlay_failure() const;
   // Likewise, of one machine whose firewall blocks its containers.
   std::string firewall_failure() const;
@@ -39,7 +39,9 @@ class PortFailures {
     std::string firewall = {};
     std::multimap<std::string, json::Value> closed = {};  // by app, as it was reported
     std::map<std::string, std::string> unpublished = {};
+    std::map<std::string, bool> tunnel = {};  // in words, and whether the peer is silent
   };
+  std::string tunnel_failure() const;
   http::Response closed_ports(const http::Request& request) const;
   http::Response take(const http::Request& request);
 

@@ -1,3 +1,3 @@
-synod_folder(server/dataplane LINKS synod_base synod_json synod_ports synod_machine synod_machine_posix synod_access
+synod_folder(server/dataplane LINKS synod_base synod_json synod_ports synod_machine synod_machine_posix synod_machine_crypto synod_access
   synod_zkclient synod_names synod_names_ads synod_names_core synod_names_dns synod_dataplane synod_dockerapi synod_containerizer
   synod_http synod_mesos synod_agent_model synod_agent_io synod_server_config synod_server_session)

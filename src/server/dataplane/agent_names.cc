@@ -10,6 +10,7 @@
 
 #include "coordination/zkclient/connect_string.h"
 #include "network/names/core/subnets.h"
+#include "network/names/core/tunnel_keys.h"
 #include "network/names/window.h"
 #include "orchestration/containerizer/paths.h"
 #include "platform/machine/datagrams.h"
@@ -17,7 +18,9 @@
 #include "platform/ports/sockets/link_groups.h"
 #include "server/dataplane/abandonment.h"
 #include "server/dataplane/task_resolver.h"
+#include "server/dataplane/tunnel_key.h"
 #include "server/session/session.h"
+#include "server/session/tunnel_peers.h"
 
 namespace synod::cli {
 namespace {
@@ -150,6 +153,30 @@ Status add_address_ranges(const NamesFlags& flags, const agent::Options& options
                       network);
 }
 
+// An agent that started without its key would be sent plaintext, so a failure stops it.
+Status add_tunnel_key(const std::string& work_dir, DataplaneSettings* settings) {
+  const std::string directory = work_dir + "/dataplane";
+  if (!settings->overlay) {
+    for (const char* name : {tunnel_key_file, tunnel_peers_file}) {
+      ::unlink((directory + "/" + name).c_str());
+    }
+    return {};
+  }
+  const auto key = own_tunnel_key(directory);
+  if (!key) {
+    return Error{key.error().code, "cannot make the tunnel's key: " + key.error().message};
+  }
+  settings->tunnel_key = *key;
+  return {};
+}
+
+void add_attribute(const char* name, const std::string& value, agent::Options* options) {
+  if (!value.empty()) {
+    options->attributes +=
+        fmt::format("{}{}:{}", options->attributes.empty() ? "" : ";", name, value);
+  }
+}
+
 // Tasks must not get a resolver that cannot start as their only one.
 bool can_serve_port_53(machine::Machine& machine) {
   ports::Lane& lane = machine.main_lane();
@@ -195,6 +222,7 @@ Result<DataplaneSettings> settings_of(machine::Machine& machine, const NamesFlag
     settings.task_ports.emplace_back(range.begin, range.end);
   }
   SYNOD_TRY(add_address_ranges(flags, options, machine.network(), &settings));
+  SYNOD_TRY(add_tunnel_key(options.work_dir, &settings));
   if (options.is_root && settings.dns_port != 0 && can_serve_port_53(machine)) {
     settings.resolver =
         fmt::format("127.{}.{}.53", settings.dns_port >> 8, settings.dns_port & 255);
@@ -222,8 +250,8 @@ void add_names_flags(Flags& flags, NamesFlags* given) {
              "the /12 network of apps' virtual IPs; without root, or to do without nftables, it is "
              "127.96.0.0/12");
   flags.text("container_overlay=CIDR", &given->overlay,
-             "make containers reachable from all machines by VXLAN; each machine gets a /24 of "
-             "this network, which must be the same on all");
+             "encrypt the traffic of tasks and volumes by WireGuard, and make containers reachable "
+             "from all machines; each gets a /24 of this network, which must be the same on all");
   flags.text("container_subnet=CIDR", &given->subnet,
              "this machine's /24 of --container_overlay; by default it follows from its address");
   flags.number(
@@ -269,10 +297,8 @@ Result<std::unique_ptr<AgentNames>> AgentNames::make(machine::Machine& machine,
         overlay_subnet(*settings.overlay, settings.advertised_ip, flags.subnet)->at(0);
     options->overlay_prefix = first.substr(0, first.rfind('.'));
   }
-  if (!flags.subnet.empty()) {
-    options->attributes += fmt::format("{}{}:{}", options->attributes.empty() ? "" : ";",
-                                       names::core::subnet_attribute, flags.subnet);
-  }
+  add_attribute(names::core::subnet_attribute, flags.subnet, options);
+  add_attribute(names::core::tunnel_key_attribute, settings.tunnel_key, options);
   if (!settings.resolver.empty()) {
     const std::string file = options->work_dir + "/resolv.conf";
     options->executor_environment[resolver_file_variable] = file;

@@ -35,8 +35,10 @@
 #include "server/dataplane/task_finder.h"
 #include "server/dataplane/task_logs.h"
 #include "server/dataplane/task_resolver.h"
+#include "server/dataplane/tunnel_key.h"
 #include "server/session/session.h"
 #include "server/session/stale_mark.h"
+#include "server/session/tunnel_peers.h"
 
 namespace synod::cli {
 namespace {
@@ -49,6 +51,7 @@ constexpr Duration unclaimed_sockets_kept_for = Duration::seconds(3);
 // Forwarded queries are answered and counts reported by then.
 constexpr Duration retired_for_at_least = Duration::seconds(7);
 constexpr Duration outlives_idle_agent_for = Duration::seconds(30);
+constexpr Duration tunnel_outlives_rollback_for = Duration::seconds(120);
 constexpr Duration uninstall_timeout = Duration::seconds(10);
 
 // The agent makes its key later than this is asked for, and before any task runs.
@@ -139,7 +142,10 @@ class DataplaneProcess {
   dataplane::DataplaneOptions options();
   dataplane::CoordinatorRelayOptions relay_options();
   void serve_xds();
+  void record_peers(const dataplane::TunnelPlan& plan) const;
+  dataplane::Successor successor() const;
   void retire();
+  void wind_down_tunnel();
   void tick();
   bool is_needed(bool agent_runs);
   std::optional<DataplaneRecord> live_record(const std::string& name);
@@ -284,6 +290,11 @@ Status DataplaneProcess::serve() {
   for (const auto& worker : workers_) {
     ports.workers.push_back(worker.get());
   }
+  // By this `synod down` finds wireguard-go, if this process was killed.
+  if (const auto own = own_environment(); own.contains("SYNOD_CLUSTER")) {
+    ports.tunnel_environment = {"SYNOD_CLUSTER=" + own.at("SYNOD_CLUSTER")};
+  }
+  ports.tunnel_applied = std::bind_front(&DataplaneProcess::record_peers, this);
   dataplane_ = std::make_unique<dataplane::Dataplane>(ports, node_->directory(), options());
   dataplane_->forward_by(machine_resolv_conf());
   port_reports_ = std::make_unique<names::PortReports>(
@@ -320,6 +331,10 @@ dataplane::DataplaneOptions DataplaneProcess::options() {
   options.address = settings_.advertised_ip;
   options.overlay = settings_.overlay;
   options.overlay_subnet = settings_.overlay_subnet;
+  if (!settings_.tunnel_key.empty()) {
+    options.tunnel = {settings_.advertised_ip, settings_.tunnel_key,
+                      directory_.path() + "/" + tunnel_key_file, settings_.task_ports};
+  }
   options.gateway.zone = settings_.zone;
   // A quarter of the descriptors is left for listeners, DNS and UDP.
   options.gateway.connections_max = std::min<std::size_t>(descriptors_ / 8 * 3, 200'000);
@@ -404,17 +419,42 @@ void DataplaneProcess::serve_xds() {
   xds_->count_into(node_->counts(), proves_by(work_dir_));
 }
 
+void DataplaneProcess::record_peers(const dataplane::TunnelPlan& plan) const {
+  std::string lines;
+  for (const auto& [machine, key] : plan.keys) {
+    lines += machine + "\n";
+  }
+  if (!directory_.write(tunnel_peers_file, lines)) {
+    ::unlink(directory_.short_path(tunnel_peers_file).c_str());
+  }
+}
+
+dataplane::Successor DataplaneProcess::successor() const {
+  const auto next = dataplane_settings_from(directory_.read("settings.json").value_or(""));
+  return next ? dataplane::Successor{next->virtual_ips && next->service_ports != "off",
+                                     next->overlay.has_value(), !next->tunnel_key.empty()}
+              : dataplane::Successor();
+}
+
+// The successor has none, as after a rollback to 0.8.0. Other machines use it until the table shows
+// them that.
+void DataplaneProcess::wind_down_tunnel() {
+  if (successor().has_tunnel) {
+    dataplane_->leave_tunnel_to_successor();
+  } else if (!dataplane_->is_tunnel_expected() ||
+             lane_.now() - *retired_at_ >= tunnel_outlives_rollback_for) {
+    dataplane_->remove_tunnel();
+    ::unlink(directory_.short_path(tunnel_peers_file).c_str());
+    needed_at_ = lane_.now();  // this process must outlast the removal
+  }
+}
+
 // Clients of xDS and of the API reconnect, to the successor.
 void DataplaneProcess::retire() {
   lane_.log().info("dataplane", "process {} was replaced; {} connections are still open",
                    machine_.processes().self().pid, dataplane_->connections());
   retired_at_ = lane_.now();
-  dataplane::Successor successor;
-  if (const auto next = dataplane_settings_from(directory_.read("settings.json").value_or(""));
-      next) {
-    successor = {next->virtual_ips && next->service_ports != "off", next->overlay.has_value()};
-  }
-  dataplane_->retire(successor);
+  dataplane_->retire(successor());
   node_->stop_caching();
   port_reports_.reset();
   xds_.reset();
@@ -436,7 +476,7 @@ void DataplaneProcess::tick() {
     published_->enable(!is_replaced && replicas_bypass_firewall(work_dir_));
   }
   if (retired_at_) {
-    return;
+    return dataplane_->holds_tunnel() ? wind_down_tunnel() : void();
   }
   abandonment_->tick(agent_runs);
   // Only the whole table tells who may reach an isolated container.
@@ -466,15 +506,21 @@ bool DataplaneProcess::is_needed(bool agent_runs) {
     return false;
   }
   if (retired_at_) {
-    return dataplane_->connections() > 0 || lane_.now() - *retired_at_ < retired_for_at_least;
+    return dataplane_->connections() > 0 || dataplane_->holds_tunnel() ||
+           lane_.now() - std::max(*retired_at_, needed_at_) < retired_for_at_least;
   }
   const auto has_tasks = [this] {
     return !machine_.processes()
                 .find_by_environment("SYNOD_ENDPOINT_FILE", containerizer::endpoint_file(work_dir_))
                 .empty();
   };
+  // DRBD goes on without the agent, and must not lose its tunnel.
+  const auto has_replicas = [this] {
+    return dataplane_->holds_tunnel() &&
+           !private_disk().list(work_dir_ + "/replicas").value_or({}).empty();
+  };
   if (agent_runs || dataplane_->connections() > 0 ||
-      (lane_.now() - needed_at_ >= outlives_idle_agent_for && has_tasks())) {
+      (lane_.now() - needed_at_ >= outlives_idle_agent_for && (has_tasks() || has_replicas()))) {
     needed_at_ = lane_.now();
   }
   return lane_.now() - needed_at_ < outlives_idle_agent_for;

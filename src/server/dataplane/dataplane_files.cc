@@ -52,6 +52,7 @@ std::string to_text(const DataplaneSettings& settings) {
       {"container_resolver", settings.container_resolver},
       {"overlay", range_json(settings.overlay)},
       {"overlay_subnet", settings.overlay_subnet},
+      {"tunnel_key", settings.tunnel_key},
   }));
 }
 
@@ -87,6 +88,7 @@ Result<DataplaneSettings> dataplane_settings_from(const std::string& text) {
   settings.container_resolver = string("container_resolver");
   settings.overlay = names::core::parse_ip_range(string("overlay"));
   settings.overlay_subnet = string("overlay_subnet");
+  settings.tunnel_key = string("tunnel_key");
   return settings;
 }
 

@@ -48,6 +48,7 @@ struct DataplaneSettings {
   std::string container_resolver;
   std::optional<names::core::IpRange> overlay;
   std::string overlay_subnet;  // empty: it follows from the address
+  std::string tunnel_key;      // the public one; there is one with every overlay
 };
 
 std::string to_text(const DataplaneSettings& settings);

@@ -4,6 +4,7 @@
 #include "orchestration/controllers/nodes/prober.h"
 #include "orchestration/rights/doors.h"
 #include "server/session/stale_mark.h"
+#include "server/session/tunnel_peers.h"
 
 namespace synod::cli {
 namespace {
@@ -32,8 +33,10 @@ void add_probe_route(ports::Network& network, agent::Options* options) {
   options->also_serves = [&network, others = options->also_serves, work_dir = options->work_dir](
                              ports::Lane& lane, http::Router& router) -> std::shared_ptr<void> {
     const auto prober = std::make_shared<nodes::Prober>(lane, network);
-    prober->serve(router, is_from_control_plane,
-                  [&lane, work_dir] { return stale_servers(work_dir, lane.wall()); });
+    prober->serve(
+        router, is_from_control_plane,
+        [&lane, work_dir] { return stale_servers(work_dir, lane.wall()); },
+        std::bind_front(has_tunnel_peer, work_dir));
     using Both = std::pair<std::shared_ptr<void>, std::shared_ptr<void>>;
     return std::make_shared<Both>(prober, others ? others(lane, router) : nullptr);
   };

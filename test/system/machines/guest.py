@@ -18,6 +18,9 @@ from machines.software import SOURCES, told
 from namespaces import Unavailable, run
 
 PACKAGES = 'user-mode-linux', 'drbd-utils', 'kmod', 'lvm2', 'libdevmapper-event1.02.1', '^libaio1(t64)?$'
+# Debian's user-mode kernel lacks WireGuard, and wireguard-go pays several of its slow system calls for each packet.
+# So the tunnel gets large packets from the interface's MTU, and the kernel fragments them for the routes' smaller one.
+MTU = 30000
 # It begins in the host's files, which it cannot write.
 INIT = """#!/bin/sh -e
 export PATH=/usr/sbin:/usr/bin
@@ -27,8 +30,10 @@ grep -q overlay /proc/filesystems || busybox insmod {extras}/usr/lib/modules/*/k
 mount -t ext4 -o noauto_da_alloc,noinit_itable /dev/ubda /mnt
 mount -t overlay overlay /mnt/usr -o lowerdir={base}/usr:{extras}/usr,upperdir=/mnt/.usr/changes,workdir=/mnt/.usr/work
 ip link set vec0 name lan address 02:00:00:00:02:{number:02x} up
-ip address add {address}/24 dev lan
-ip route add default via {gateway}
+ip address add {address}/24 dev lan noprefixroute
+ip route add {subnet}.0/24 dev lan mtu 1500
+ip route add default via {subnet}.254 mtu 1500
+echo 4194304 >/proc/sys/net/core/rmem_default
 cd /mnt
 pivot_root . mnt
 exec /bin/sh -c 'umount -l /mnt; exec /sbin/init'
@@ -112,7 +117,7 @@ class Guest(Machine):
     def start(self):
         init = pathlib.Path(self.bundle, 'init')
         init.write_text(INIT.format(base=self.disk.base, extras=self.kernel.extras, number=self.number,
-                                    address=self.address, gateway=self.address.rpartition('.')[0] + '.254'))
+                                    address=self.address, subnet=self.address.rpartition('.')[0]))
         init.chmod(0o755)
         if not self.has_started:
             self.disk.unmount()
@@ -126,7 +131,7 @@ class Guest(Machine):
                  'taskset', '-c', str(cpus[self.number % len(cpus)]), *CONFINED,
                  self.kernel.program, 'mem=1500M', 'rootfstype=hostfs', 'ro',
                  f'init={self.bundle}/init', f'ubd0={self.disk.image}', f'uml_dir={self.bundle}', 'con=null',
-                 'con0=null,fd:1', 'vec0:transport=tap,ifname=tap,gro=1', 'systemd.show_status=0'],
+                 'con0=null,fd:1', f'vec0:transport=tap,ifname=tap,gro=1,mtu={MTU}', 'systemd.show_status=0'],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True,
                 env={**os.environ, 'TMPDIR': self.bundle})
 

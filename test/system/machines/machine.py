@@ -76,6 +76,9 @@ class Machine:
         namespaces = [kind for kind in config['linux']['namespaces'] if kind['type'] not in ('cgroup', 'network')]
         network = {'type': 'network', 'path': f'/run/netns/{self.switch.name(self.number)}'}
         config['linux']['namespaces'] = [*namespaces, {'type': 'cgroup'}, network]
+        tun = {'type': 'c', 'major': 10, 'minor': 200}  # for wireguard-go, where the host's kernel lacks WireGuard
+        config['linux']['devices'] = [{**tun, 'path': '/dev/net/tun', 'fileMode': 0o666}]
+        config['linux']['resources']['devices'].append({**tun, 'allow': True, 'access': 'rw'})
         path.write_text(json.dumps(config))
 
     # ---- files

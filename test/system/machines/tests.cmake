@@ -11,9 +11,10 @@ add_test(NAME machines_test COMMAND ${system} -m machines.judging_test
 synod_tests_of(test/system TESTS machines_test)
 
 synod_machines_test(power_cut 900 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/power_cut.py")
+synod_machines_test(encryption 900 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/encryption.py")
 synod_machines_test(own_kernel 900 TIMED ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/own_kernel.py")
 set(replicated "${CMAKE_CURRENT_SOURCE_DIR}/system/replicated_volumes.py")
-synod_machines_test(replicated_failover 1200 TIMED env CHECKS=power_cut,partition ${system} ${replicated})
+synod_machines_test(replicated_failover 1200 TIMED env CHECKS=encryption,power_cut,partition ${system} ${replicated})
 synod_machines_test(replicated_volumes 3600 TIMED HUNT ${system} ${replicated})
 synod_machines_test(drbd_trace 900 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/drbd_trace.py")
 synod_machines_test(replicated_disks 1800 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/replicated_disks.py")
@@ -40,6 +41,7 @@ synod_machines_test(defaults_upgrade 2400 HUNT ${system} "${CMAKE_CURRENT_SOURCE
 synod_machines_test(rejoin_upgrade 2400 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/rejoin_upgrade.py" --old last)
 synod_machines_test(volume_upgrade 2400 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/volume_upgrade.py" --old last)
 synod_machines_test(image_volumes_upgrade 2400 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/image_volumes_upgrade.py" --old last)
+synod_machines_test(encryption_upgrade 2400 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/encryption_upgrade.py" --old last)
 synod_machines_test(task_coordinators 1200 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/task_coordinators.py")
 synod_machines_test(ha_shop 3600 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/ha_shop.py")
 synod_machines_test(backup_faults 1800 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/backup_faults.py")
@@ -51,7 +53,8 @@ set_tests_properties(system_page_upgrades PROPERTIES TIMEOUT 2400)
 # The first of these to run builds the last release.
 synod_machines_test(release_upgrade 2400 HUNT ${machines} manual upgrades --old last)
 set_tests_properties(system_compose_upgrade system_rejoin_upgrade system_release_upgrade system_volume_upgrade
-  system_image_volumes_upgrade system_cluster_life system_defaults_upgrade PROPERTIES RESOURCE_LOCK last_release)
+  system_image_volumes_upgrade system_cluster_life system_defaults_upgrade system_encryption_upgrade
+  PROPERTIES RESOURCE_LOCK last_release)
 # Fixed seeds: see README.md.
 foreach(day leader-lost removed-while-cut-off drained-while-cut-off job-cut-off task-ports-closed drain-during-failover
     compose-during-failover 4 12 14)

@@ -39,6 +39,7 @@ Result<resources::Attributes> changed_labels(resources::Attributes labels, std::
                    "expected NAME=VALUE or NAME-, of letters, digits and _ . / -"};
     }
     if (name == "name" || name == "hostname" || name == "container_subnet" ||
+        name == "tunnel_key" ||
         std::ranges::contains(of_flags, name, &resources::Attribute::name)) {
       return Error{ErrorCode::invalid_argument, "only the agent's flags can change " + name};
     }

@@ -210,6 +210,9 @@ endpoint() { case $1 in *:*) echo "ipv6:[$1]:$NUMBER" ;; *) echo "ipv4:$1:$NUMBE
 
 # A peer that answers pings but completes no write is dropped after ko-count times timeout: 12 s.
 step_connect() {
+  # After a boot, the data plane may not have routed the peer into the tunnel yet.
+  [ ! -e dataplane/tunnel.key ] || [ -n "$(ip -4 route show table 8488 "$PEER" 2>/dev/null)" ] ||
+    fail "the tunnel to $PEER is not set up"
   register_handlers # they fail under a former host name
   rm -f -- "$run/comparison"
   own=$(endpoint "$SELF") other=$(endpoint "$PEER")

@@ -108,6 +108,7 @@ Controller::Controller(const master::ExtensionHost& host, ports::Network& networ
       zk_(options.zk),
       ca_(std::move(ca)),
       health_(host, network, options),
+      peer_check_(host.lane, network, options.tls),
       store_(host.lane, host.session,
              {zk_.path + rights::records_path, election::private_acl_for(zk_), options.planted}),
       runner_({host.lane, store_, host.is_leading, options.planted}, "nodes", *this) {
@@ -290,7 +291,7 @@ operations::Decision Controller::decide(const std::string& /*subject*/,
 
 // Tells the core which steps are done, and ends the operations that were refused.
 void Controller::review_operations(const operations::Progress& progress) {
-  const StepContext context{host_, ca_.get(), *round_.picture, progress.outcomes};
+  const StepContext context{host_, ca_.get(), peer_check_, *round_.picture, progress.outcomes};
   checks_.clear();
   steps_.clear();
   auto& all = round_.stored.records.operations;

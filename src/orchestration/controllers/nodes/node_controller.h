@@ -111,6 +111,7 @@ class Controller final : public operations::Controller {
   std::map<std::string, std::string> refusals_;
   std::string reconfiguration_problem_;
   HealthMonitor health_;
+  PeerCheck peer_check_;
   operations::ZnodeStore store_;
   operations::Runner runner_;
 };

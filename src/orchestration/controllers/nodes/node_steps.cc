@@ -14,6 +14,8 @@ namespace {
 // An urgent drain must work without an app scheduler.
 constexpr Duration scheduler_wait_max = Duration::seconds(15);
 constexpr Duration handover_wait_max = Duration::seconds(60);
+// Without an app scheduler no tunnel changes, and a removal must still end.
+constexpr Duration tunnels_wait_max = Duration::seconds(60);
 constexpr char leave_route[] = "/synod/v1/leave";
 constexpr char copies_route[] = "/synod/v1/stored-volumes/replicated/removal";
 
@@ -118,7 +120,7 @@ class Sequencer {
         sequence_.is_done =
             (operation_.now || move_apps()) && evict() && (operation_.now || hand_over());
         break;
-      case Step::forget: sequence_.is_done = mark_gone() && revoke(); break;
+      case Step::forget: sequence_.is_done = mark_gone() && revoke() && leave_tunnels(); break;
       default: break;
     }
     return sequence_;
@@ -257,6 +259,34 @@ class Sequencer {
       });
     };
     return context_.ca == nullptr || operation_.certificate.empty() || then("revoke", run).result;
+  }
+
+  // The app scheduler's table takes the node out of the others' tunnels.
+  bool leave_tunnels() {
+    if (operation_.host.empty()) {
+      return true;
+    }
+    std::vector<ports::HostPort> others;
+    for (const auto& agent : context_.picture.view->agents) {
+      if (agent->id.value == operation_.agent) {
+        continue;
+      }
+      if (agent->info->ip == operation_.host) {
+        return true;  // the machine stays, with another agent
+      }
+      if (agent->state == master::core::AgentView::State::connected) {
+        others.push_back({agent->info->ip, static_cast<std::uint16_t>(agent->info->port)});
+      }
+    }
+    const auto ask = [&peers = context_.peers, others, host = operation_.host](const Done& done) {
+      peers.ask(others, host, [done](const std::string& holder) {
+        done(holder.empty()
+                 ? Result<Bytes>(Bytes())
+                 : Error{ErrorCode::busy, "waiting for " + holder + " to close its tunnel"});
+      });
+    };
+    const operations::Outcome outcome = then("tunnels", ask);
+    return outcome.result || (outcome.error && outcome.failing_for >= tunnels_wait_max);
   }
 
   const Operation& operation_;

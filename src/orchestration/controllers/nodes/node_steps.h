@@ -9,6 +9,7 @@
 
 #include "orchestration/controllers/nodes/cluster_ca.h"
 #include "orchestration/controllers/nodes/core/records.h"
+#include "orchestration/controllers/nodes/peer_check.h"
 #include "orchestration/operations/controller.h"
 
 namespace synod::nodes {
@@ -25,6 +26,7 @@ struct Sequence {
 struct StepContext {
   const master::ExtensionHost& host;  // outlives the actions
   ClusterCa* ca;                      // too; nullptr without TLS
+  PeerCheck& peers;                   // too
   const master::Picture& picture;
   const operations::Outcomes& outcomes;
 };

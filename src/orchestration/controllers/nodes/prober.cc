@@ -72,12 +72,18 @@ void Prober::probe(const std::vector<ports::Address>& targets, Done done) {
 }
 
 void Prober::serve(http::Router& router, std::function<bool(const http::Request&)> is_allowed,
-                   std::function<std::vector<std::string>()> stale) {
-  const auto answer = [this, is_allowed = std::move(is_allowed), stale = std::move(stale)](
-                          const http::Request& request, http::Responder responder) {
+                   std::function<std::vector<std::string>()> stale,
+                   std::function<bool(const std::string&)> has_tunnel_peer) {
+  const auto answer = [this, is_allowed = std::move(is_allowed), stale = std::move(stale),
+                       has_peer = std::move(has_tunnel_peer)](const http::Request& request,
+                                                              http::Responder responder) {
     if (!is_allowed(request)) {
       return responder.respond(
           http::error_response(403, "This needs the certificate of a control plane node"));
+    }
+    if (const auto peer = request.query.find("peer"); peer != request.query.end()) {
+      return responder.respond(http::json_response(
+          200, json::to_string(json::Value::object({{"has_peer", has_peer(peer->second)}}))));
     }
     const auto targets = targets_of(request);
     if (!targets) {

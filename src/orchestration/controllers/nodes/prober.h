@@ -32,7 +32,8 @@ class Prober {
   void probe(const std::vector<ports::Address>& targets, Done done);
   // `stale` lists this node's servers whose service table gets no updates.
   void serve(http::Router& router, std::function<bool(const http::Request&)> is_allowed,
-             std::function<std::vector<std::string>()> stale);
+             std::function<std::vector<std::string>()> stale,
+             std::function<bool(const std::string& address)> has_tunnel_peer);
 
  private:
   struct Batch {

@@ -286,6 +286,10 @@ std::string state_summary_page(const Facts& facts, bool names_only) {
     for (const std::string& credential : credentials) {
       out.string(credential);
     }
+    out.end_array().key("unreachable_agents").begin_array();
+    for (const core::LostAgentRecord& lost : view.unreachable) {
+      out.string(lost.id.value);
+    }
     out.end_array().field("agents_digest", agents_digest(view));
   }
   out.key("slaves").begin_array();

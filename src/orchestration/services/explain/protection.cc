@@ -10,8 +10,7 @@ namespace {
 
 json::Value replicated_protection() {
   return json::Value::object(
-      {{"kind", "replicated_volume"},
-       {"text", "its volumes get a second copy on another node, over an unencrypted connection"}});
+      {{"kind", "replicated_volume"}, {"text", "its volumes get a second copy on another node"}});
 }
 
 void add_unreplicated(const core::Core& core, const core::App& app, json::Value* row) {
