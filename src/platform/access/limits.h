@@ -36,6 +36,10 @@ struct Limits {
   std::optional<std::vector<std::string>> roles;  // whose reserved resources apps may use
   std::optional<std::int64_t> secrets_mib;        // of a top folder; of "/": the default for these
   std::optional<bool> userns;                     // containers may be root in a user namespace
+  // Of a top folder (network/names/core/allow_rules.h): who else may connect to its tasks, and the
+  // namespaces and link-local addresses to which they may connect.
+  std::optional<std::vector<std::string>> allow_from;
+  std::optional<std::vector<std::string>> reaches;
 
   friend bool operator==(const Limits&, const Limits&) = default;
 };

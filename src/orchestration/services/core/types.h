@@ -134,6 +134,7 @@ struct App {
   bool ports_required = false;
   bool bridged = false;                // its containers have a network behind the machine's
   std::string named_network;           // as text, if that network was asked for by a name
+  std::string allow_from;              // as text, its callers outside its namespace
   Keeps keeps = Keeps::nothing;        // as its container says, or its image (image_volumes.h)
   std::vector<volumes::Claim> claims;  // its mounts, but for persistent volumes
   std::string layer;  // the key under which a Compose service's own files outlive a restart
