@@ -32,6 +32,7 @@ struct PortFailure {
   std::string overlay_peer = {};  // the machine that the overlay does not reach, if that is why
   bool is_by_firewall = false;
   std::string tunnel = {};  // what is wrong with that to `overlay_peer`; then there is no app
+  bool is_denial = false;   // the port is open, but not to this caller; `app` may be a namespace
 
   friend bool operator==(const PortFailure&, const PortFailure&) = default;
 };

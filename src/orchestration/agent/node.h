@@ -46,6 +46,7 @@ inline constexpr char gone_file[] = "/meta/gone";
 
 class DiskGuard;
 class OperatorApi;
+class TaskNetworks;
 class Views;
 
 struct NodePorts {
@@ -198,6 +199,7 @@ class Node {
   std::unique_ptr<MasterLink> link_;
   std::unique_ptr<Leases> leases_;
   std::unique_ptr<Members> members_;
+  std::shared_ptr<TaskNetworks> task_networks_;
   std::unique_ptr<MasterSource> source_;
   std::unique_ptr<http::Server> server_;
   std::unique_ptr<ExecutorSocket> executor_socket_;

@@ -36,6 +36,8 @@ namespace synod::services {
 // The app as the table has it.
 names::core::App table_app(const core::App& app);
 
+class NamespaceRows;
+
 class NamesFeed {
  public:
   using Master = std::function<std::optional<ports::HostPort>()>;
@@ -116,6 +118,7 @@ class NamesFeed {
   names::Teams teams_;
   std::unique_ptr<names::Departed> departed_;
   std::unique_ptr<OtherNames> others_;
+  std::shared_ptr<NamespaceRows> namespaces_;
   access::Voucher vouch_;
   bool leads_ = false;
   std::set<std::string> unreadable_;

@@ -26,6 +26,8 @@ class PortFailures {
   std::vector<std::string> of(const std::string& app) const;
   // By the path of an app, one of its ports that a node could not open, in words.
   std::map<std::string, std::string> unpublished() const;
+  // By the path of an app or a namespace, one caller that it has refused lately, in words.
+  std::map<std::string, std::string> denials() const;
   // Between which machines the tunnel or the overlay fails, in words; empty if it works.
   std::string overlay_failure() const;
   // Likewise, of one machine whose firewall blocks its containers.
@@ -40,6 +42,7 @@ class PortFailures {
     std::multimap<std::string, json::Value> closed = {};  // by app, as it was reported
     std::map<std::string, std::string> unpublished = {};
     std::map<std::string, bool> tunnel = {};  // in words, and whether the peer is silent
+    std::map<std::string, std::string> denials = {};
   };
   std::string tunnel_failure() const;
   http::Response closed_ports(const http::Request& request) const;

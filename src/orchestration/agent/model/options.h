@@ -130,6 +130,8 @@ struct Options {
   bool keeps_identity = false;
   // At each registration: what to send to that master once the agent and its executors have exited.
   std::function<void(const ports::HostPort& master, const Bytes& call)> keep_abandoned_call;
+  // Called on the journal's Lane, before a launch and after an end (task_networks.h).
+  std::function<void(const std::string& text)> keep_task_networks;
   std::uint16_t xds_port = 0;  // containerizer::Mesh::port
   // Keys for certificates of tasks, as PEM; none: they get none.
   struct KeyPair {
