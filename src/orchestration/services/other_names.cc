@@ -14,6 +14,9 @@ using names::core::Instance;
 using names::core::Instances;
 
 constexpr Duration other_names_interval = Duration::seconds(5);
+constexpr Duration first_list_interval = Duration::millis(200);
+// For the agents to register with a new master.
+constexpr Duration agents_awaited_for = Duration::seconds(10);
 // Of one framework; Mesos-DNS names no more of one kind either, since nobody could read the answer.
 constexpr char tasks_max[] = "2000";
 // One by one, between two lists of all.
@@ -75,7 +78,9 @@ OtherNames::OtherNames(ports::Lane& lane, ports::Network& network, const ports::
       client_(lane, network, {.tls = tls}),
       directory_(directory),
       vouch_(std::move(vouch)),
-      sources_(std::move(sources)) {
+      sources_(std::move(sources)),
+      gives_up_at_(lane.now() + agents_awaited_for),
+      knows_agents_(directory.is_known()) {
   look();
 }
 
@@ -88,14 +93,24 @@ void OtherNames::look() {
   put_servers("leader.master", as_list(sources_.master()));
   put_servers("leader.services", as_list(sources_.scheduler()));
   put_servers("coordinators", sources_.coordinators());
-  if (lane_.now() >= ask_again_at_) {
-    calls_.clear();
-    // The whole of a thousand agents takes longer to read than others may wait. Masters that do not
-    // know the parameter tell the whole.
-    ask("/state-summary?agents=names",
-        [this](const json::Value& summary) { heard_summary(summary); });
+  knows_agents_ = knows_agents_ || lane_.now() >= gives_up_at_;
+  if (lane_.now() >= ask_again_at_ && sources_.master()) {
+    ask_for_summary();
   }
-  timer_ = lane_.after(other_names_interval, scope_.wrap([this] { look(); }));
+  timer_ = lane_.after(knows_agents_ ? other_names_interval : first_list_interval,
+                       scope_.wrap([this] { look(); }));
+}
+
+void OtherNames::ask_for_summary() {
+  if (knows_agents_) {
+    calls_.clear();  // until then a slow answer still counts
+  }
+  // The whole of a thousand agents takes longer to read than others may wait.
+  ask("/state-summary?agents=names", [this](const json::Value& summary) {
+    heard_summary(summary);
+    knows_agents_ = knows_agents_ || summary["agents_awaited"].as_int() == 0;
+    sources_.changed();
+  });
 }
 
 void OtherNames::put(const std::string& row, Instances instances) {

@@ -48,8 +48,12 @@ class OtherNames {
   // list comes: until then the overlay has no route to its containers.
   void expect(const std::string& agent_id);
 
+  // A first table waits for this. Without the agents, nodes would take each other for strangers.
+  bool knows_agents() const { return knows_agents_; }
+
  private:
   void look();
+  void ask_for_summary();
   // The servers under one name, once their addresses are known.
   void put_servers(const std::string& name, const std::vector<ports::HostPort>& servers);
   void put(const std::string& row, names::core::Instances instances);
@@ -74,6 +78,8 @@ class OtherNames {
   std::optional<std::set<std::string>> expected_;         // since the last list, if there was one
   std::map<std::string, std::string> labels_;             // of the rows of present agents
   Instant ask_again_at_;
+  const Instant gives_up_at_;
+  bool knows_agents_;
   std::vector<std::unique_ptr<http::Call>> calls_;
   ports::TimerId timer_;
   ports::Scope scope_;

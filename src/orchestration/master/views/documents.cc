@@ -291,6 +291,9 @@ std::string state_summary_page(const Facts& facts, bool names_only) {
       out.string(lost.id.value);
     }
     out.end_array().field("agents_digest", agents_digest(view));
+    out.field("agents_awaited", std::ranges::count_if(view.agents, [](const auto& agent) {
+                return !is_back(*agent);
+              }));
   }
   out.key("slaves").begin_array();
   for (const auto& agent : view.agents) {
