@@ -114,6 +114,8 @@ schemas:
     host_paths: [string A path of the agents; `:ro` at its end allows only reading.]
     ports: [string A host port or range that apps may publish.]
     roles: [string A Mesos role whose reservations apps may use.]
+    allow_from: [string A namespace or an outside address that may connect to its tasks.]
+    reaches: [string A namespace or a link-local address to which its tasks may connect.]
   AccessControl:
     state!: open|rehearse|on
     local: string

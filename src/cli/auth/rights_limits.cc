@@ -93,7 +93,7 @@ void warn_of_removed_items(const Json& before, const Json& whole) {
         removed.push(item);
       }
     }
-    if (!removed.items().empty()) {
+    if (!removed.items().empty() && name != "allow_from" && name != "reaches") {
       stdio::println(stderr,
                      " warning: {} no longer lists {}, and apps that need it may not start again; "
                      "{}+= adds to the list",
@@ -121,14 +121,15 @@ Result<Json> limits_of_words(const std::vector<std::string>& words) {
       continue;
     }
     const bool is_answer = name == "root" || name == "privileged" || name == "userns";
-    const bool is_list =
-        name == "capabilities" || name == "host_paths" || name == "ports" || name == "roles";
+    const bool is_list = name == "capabilities" || name == "host_paths" || name == "ports" ||
+                         name == "roles" || name == "allow_from" || name == "reaches";
     if (equals == std::string::npos || (!is_answer && !is_list && name != "run_as")) {
       return Error{ErrorCode::invalid_argument,
                    "\"" + words[i] +
                        "\" is not a limit: use run_as=USER, root=yes|no, privileged=yes|no, "
                        "capabilities=NAME,..., host_paths=PATH[:ro],..., ports=PORT[-PORT],..., "
-                       "roles=ROLE,..., userns=yes|no and secrets_mib=N"};
+                       "roles=ROLE,..., userns=yes|no, allow_from=FROM[:PORT],..., "
+                       "reaches=TO,... and secrets_mib=N"};
     }
     if (adds && !is_list) {
       return Error{ErrorCode::invalid_argument, name + " is not a list: use =, not +="};
@@ -179,7 +180,12 @@ int set_limits(Session& session, const Target& target, const std::vector<std::st
     print_json(one);
   } else {
     print_limits(Json::object({{"limits", Json::array().push(one)}}));
-    stdio::println(" running tasks keep the settings they were started with");
+    const auto is_of_network = [](const auto& member) {
+      return member.first == "place" || member.first == "allow_from" || member.first == "reaches";
+    };
+    if (!std::ranges::all_of(whole->members(), is_of_network)) {
+      stdio::println(" running tasks keep the settings they were started with");
+    }
   }
   return exit_success;
 }

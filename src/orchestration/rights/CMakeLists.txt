@@ -1,4 +1,4 @@
-synod_folder(rights LINKS synod_base synod_ports synod_access synod_http synod_zkclient synod_zkwire synod_json
+synod_folder(rights LINKS synod_base synod_ports synod_access synod_http synod_zkclient synod_zkwire synod_json synod_names_core
   LONG_TESTS RightsTest.who_has_a_password_shows_it_once_in_a_while
     RightsTest.an_old_hash_is_upgraded_at_login_and_sessions_stay
   TEST_LINKS synod_election synod_machine synod_coordinator synod_sim)

@@ -72,10 +72,11 @@ void describe_for_audit(http::Router& router, Doors& doors) {
                       return action;
                     });
   }
-  router.describe("POST", "/synod/v1/rights/limits",
-                  at_its_place(by_members(
-                      {"place"}, {"run_as", "root", "privileged", "capabilities", "host_paths",
-                                  "ports", "roles", "userns", "secrets_mib"})));
+  router.describe(
+      "POST", "/synod/v1/rights/limits",
+      at_its_place(by_members(
+          {"place"}, {"run_as", "root", "privileged", "capabilities", "host_paths", "ports",
+                      "roles", "userns", "secrets_mib", "allow_from", "reaches"})));
   router.describe("POST", access::state_quotas_route,
                   at_its_place(by_members({"place"}, {"znodes", "keys", "private"})));
   router.describe("POST", access::state_ticket_route, at_its_place(by_members({"place"})));

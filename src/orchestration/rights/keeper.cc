@@ -5,6 +5,7 @@
 
 #include "coordination/zkclient/errors.h"
 #include "platform/access/namespace_state.h"
+#include "platform/access/network_limits.h"
 #include "platform/access/records.h"
 #include "platform/base/text/strings.h"
 #include "platform/json/value.h"
@@ -184,8 +185,8 @@ void Keeper::take_version(const zkclient::Data& version) {
   if (book_ == nullptr || serial_ < 0 || missing < 0 ||
       missing > static_cast<std::int64_t>(changed_.size())) {
     next_ = std::make_shared<access::Book>();
-    list(record_folders,
-         {"state", key_node, access::limits_node, "provider", access::revoked_certificates_node});
+    list(record_folders, {"state", key_node, access::limits_node, access::network_limits_node,
+                          "provider", access::revoked_certificates_node});
     return;
   }
   next_ = std::make_shared<access::Book>(*book_);

@@ -4,9 +4,11 @@
 #include <charconv>
 #include <utility>
 
+#include "network/names/core/allow_rules.h"
 #include "orchestration/rights/api.h"
 #include "orchestration/rights/idempotency.h"
 #include "orchestration/rights/unconfirmed_root.h"
+#include "platform/access/network_limits.h"
 #include "platform/access/owned_paths.h"
 #include "platform/base/input_limits.h"
 
@@ -46,8 +48,15 @@ Status give_user(Limits* limits, bool is_new, LimitsBook* book, const UserRange&
 }
 
 Writes written(const LimitsBook& before, const LimitsBook& after) {
-  return before == after ? Writes()
-                         : Writes{{access::limits_node, Bytes(access::record_of(after))}};
+  Writes writes;
+  if (before != after) {
+    writes[access::limits_node] = access::record_of(access::with_network_part(after, {}));
+  }
+  if (const LimitsBook network = access::network_part(after);
+      network != access::network_part(before)) {
+    writes[access::network_limits_node] = access::record_of(network);
+  }
+  return writes;
 }
 
 bool is_user_name(const std::string& name) {
@@ -60,10 +69,29 @@ bool is_user_name(const std::string& name) {
          name.find_first_not_of("0123456789") != std::string::npos;
 }
 
+Status check_network_rules(const Limits& limits) {
+  for (const std::string& text : limits.allow_from.value_or({})) {
+    SYNOD_TRY(names::core::parse_allow_rule(text));
+  }
+  for (const std::string& text : limits.reaches.value_or({})) {
+    SYNOD_TRY_ASSIGN(const auto rule, names::core::parse_allow_rule(text));
+    const bool is_link_local =
+        names::core::covers_address(names::core::link_local_range, rule.from);
+    if (!rule.is_of_namespaces() && !is_link_local) {
+      return impossible("tasks reach " + text +
+                        " anyway: reaches lists namespaces and link-local addresses");
+    }
+    if (rule.ports.first != 0 && (is_link_local || rule.from == "/")) {
+      return impossible("reaches takes a port only after a namespace; got " + text);
+    }
+  }
+  return {};
+}
+
 Status check_lists(const Limits& limits) {
   std::size_t count = 0;
-  for (const auto* list :
-       {&limits.capabilities, &limits.host_paths, &limits.ports, &limits.roles}) {
+  for (const auto* list : {&limits.capabilities, &limits.host_paths, &limits.ports, &limits.roles,
+                           &limits.allow_from, &limits.reaches}) {
     count += *list ? (*list)->size() : 0;
   }
   if (count > limits::rights_paths.value) {
@@ -84,7 +112,7 @@ Status check_lists(const Limits& limits) {
       return impossible("ports are written as 8080 or 9000-9100, not " + span);
     }
   }
-  return {};
+  return check_network_rules(limits);
 }
 
 // A place never has more than its folder: what would count for nothing is refused.
@@ -147,12 +175,16 @@ Status change_limits(Limits* limits, const json::Value& wish) {
       limits->ports = std::move(told.ports);
     } else if (name == "roles") {
       limits->roles = std::move(told.roles);
+    } else if (name == "allow_from") {
+      limits->allow_from = std::move(told.allow_from);
+    } else if (name == "reaches") {
+      limits->reaches = std::move(told.reaches);
     } else if (name == "secrets_mib") {
       limits->secrets_mib = told.secrets_mib;
     } else if (name != "place") {
       return impossible("\"" + name +
                         "\" is not a limit: valid ones are run_as, root, privileged, capabilities, "
-                        "host_paths, ports, roles, userns and secrets_mib");
+                        "host_paths, ports, roles, userns, allow_from, reaches and secrets_mib");
     }
   }
   return check_lists(*limits);
@@ -253,6 +285,10 @@ Plan to_limits(std::string place, json::Value wish, UserRange range, Asker asker
     if (!limits.run_as.empty() && place != top) {
       return impossible("all tasks of " + top + " run as one user: set run_as there");
     }
+    if ((limits.allow_from || limits.reaches) && place != top) {
+      return impossible("the network tells only namespaces apart: set allow_from and reaches at " +
+                        top);
+    }
     const bool is_named = wish.find("run_as") != nullptr && limits.run_as != own_user;
     if (is_named && !is_user_name(limits.run_as)) {
       return impossible(
@@ -293,7 +329,9 @@ void Api::set_limits(const http::Request& request, http::Responder responder) {
     for (const auto& [name, stored] : {std::pair("capabilities", now.capabilities),
                                        {"host_paths", now.host_paths},
                                        {"ports", now.ports},
-                                       {"roles", now.roles}}) {
+                                       {"roles", now.roles},
+                                       {"allow_from", now.allow_from},
+                                       {"reaches", now.reaches}}) {
       if (stored && sent[name].is_array() && adds.contains(name)) {
         json::Value list = sent[name];
         for (const std::string& item : *stored) {

@@ -256,6 +256,12 @@ json::Value to_json(const std::string& place, const Limits& limits) {
   if (limits.roles) {
     json.set("roles", to_json(*limits.roles));
   }
+  if (limits.allow_from) {
+    json.set("allow_from", to_json(*limits.allow_from));
+  }
+  if (limits.reaches) {
+    json.set("reaches", to_json(*limits.reaches));
+  }
   if (limits.userns) {
     json.set("userns", *limits.userns);
   }
@@ -275,6 +281,8 @@ Result<Limits> limits_from(const json::Value& json) {
   SYNOD_TRY_ASSIGN(limits.host_paths, list_in(json, "host_paths"));
   SYNOD_TRY_ASSIGN(limits.ports, list_in(json, "ports"));
   SYNOD_TRY_ASSIGN(limits.roles, list_in(json, "roles"));
+  SYNOD_TRY_ASSIGN(limits.allow_from, list_in(json, "allow_from"));
+  SYNOD_TRY_ASSIGN(limits.reaches, list_in(json, "reaches"));
   if (const json::Value& mib = json["secrets_mib"]; !mib.is_null()) {
     if (mib.as_int(-1) < 0 || mib.as_int() > INT32_MAX) {
       return Error{ErrorCode::invalid_argument, "secrets_mib must be a whole number"};

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "platform/access/network_limits.h"
+
 namespace synod::access {
 namespace {
 
@@ -233,7 +235,9 @@ void drop_record(Book* book, std::string_view node) {
   } else if (node == "key") {
     book->key.clear();
   } else if (node == limits_node) {
-    book->limits = {};
+    book->limits = network_part(book->limits);
+  } else if (node == network_limits_node) {
+    book->limits = with_network_part(std::move(book->limits), {});
   } else if (node == "provider") {
     book->provider.reset();
   } else if (node == revoked_certificates_node) {
@@ -255,7 +259,16 @@ Status take_record(Book* book, std::string_view node, ByteView data) {
     return {};
   }
   if (node == limits_node) {
-    return take_limits(&book->limits, data);
+    const LimitsBook network = network_part(book->limits);
+    SYNOD_TRY(take_limits(&book->limits, data));
+    book->limits = with_network_part(std::move(book->limits), network);
+    return {};
+  }
+  if (node == network_limits_node) {
+    LimitsBook network;
+    SYNOD_TRY(take_limits(&network, data));
+    book->limits = with_network_part(std::move(book->limits), network);
+    return {};
   }
   if (node == "state") {
     // One that cannot be read shuts: nobody may open a cluster by a damaged record.
