@@ -34,6 +34,7 @@ void PortReports::look() {
                                    {"reason", one.reason},
                                    {"firewall", one.is_by_firewall},
                                    {"tunnel", one.tunnel},
+                                   {"denial", one.is_denial},
                                    {"overlay_peer", one.overlay_peer}}));
   }
   http::Request request;

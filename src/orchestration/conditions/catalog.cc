@@ -53,6 +53,7 @@ constexpr Type types[] = {
     {"AppUnhealthy", "app", warning, true, "See: synod explain {}"},
     {"PortNotPublished", "app", warning, false,
      "Free the port, or publish another: synod explain {}"},
+    {"CallerRefused", "app", info, false, ""},
     {"JobFailed", "job", warning, false, "See: synod logs {}"},
     {"JobBlocked", "job", warning, false, "See: synod job ls"},
     {"RouteBackendMissing", "route", critical, true,

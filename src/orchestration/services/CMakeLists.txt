@@ -4,4 +4,5 @@ synod_folder(services LINKS synod_base synod_names synod_names_core synod_names_
   synod_translate synod_election synod_http synod_rights synod_access synod_mesos synod_mesosclient synod_json synod_ports
   synod_controllers_content synod_controllers_projects synod_controllers_certificates synod_conditions synod_services_apply synod_controllers_autoscale
   TEST_LINKS synod_machine)
-target_sources(synod_services PRIVATE admission/ineffective.cc admission/vacated_hosts.cc images/image_keeper.cc rollouts/replacement_checker.cc)
+target_sources(synod_services PRIVATE admission/ineffective.cc admission/vacated_hosts.cc images/image_keeper.cc rollouts/replacement_checker.cc
+  network/namespace_rows.cc)

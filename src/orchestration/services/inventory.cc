@@ -231,6 +231,10 @@ conditions::Conditions Inventory::conditions() const {
           conditions::make("PortNotPublished", fmt::format("{}: {}", app, why), app, path));
     }
   }
+  for (const auto& [path, why] : ports.denials()) {
+    const std::string name = path.substr(path.empty() ? 0 : 1);
+    all.push_back(conditions::make("CallerRefused", fmt::format("{}: {}", name, why), name, path));
+  }
   // Unlike a backup's, this suspension may wait for a node. One that is half done degrades its app.
   for (const auto& [name, entry] : apps.apps()) {
     if (const core::Suspension* one = core::active_suspension(entry);

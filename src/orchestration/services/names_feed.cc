@@ -9,6 +9,7 @@
 #include "network/names/core/route_labels.h"
 #include "orchestration/services/core/failover/primary.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/network/namespace_rows.h"
 #include "platform/http/members.h"
 #include "platform/json/value.h"
 
@@ -198,6 +199,9 @@ void NamesFeed::lead(const election::Leadership& leadership, std::set<std::strin
       stale_.insert(known, name);
     }
   }
+  if (namespaces_ != nullptr) {
+    namespaces_->put_all(directory_.edit());
+  }
   changed("");
   look_around();
 }
@@ -218,6 +222,11 @@ void NamesFeed::know_rights(const access::Book& book, bool has_login) {
     if (is_on && place != "/" && std::ranges::any_of(grants, changes)) {
       teams_.insert(place.substr(1, place.find('/', 1) - 1));
     }
+  }
+  namespaces_ = std::make_shared<NamespaceRows>(core_, book, teams_);
+  if (leads_) {
+    namespaces_->put_all(directory_.edit());
+    changed("");
   }
   if (registrar_ != nullptr) {
     registrar_->protect(protects_entries_);
@@ -331,8 +340,12 @@ void NamesFeed::refresh() {
     const std::string app = std::move(stale_.extract(stale_.begin()).value());
     instances += 1 + refresh(app);
     put_replicas(app, core_, directory_);
+    if (namespaces_ != nullptr && !unreadable_.contains(app)) {
+      namespaces_->put_for(app, directory_.edit());
+    }
   }
-  directory_.tell(stale_.empty() && core_.knows_what_runs(lane_.now()));
+  directory_.tell(stale_.empty() && core_.knows_what_runs(lane_.now()) &&
+                  (others_ == nullptr || others_->knows_agents()));
   if (!stale_.empty() || instances > turn_max) {
     // At most half of the time is spent here, however much changes. A large app is compared whole.
     const auto beyond = static_cast<std::int64_t>(instances - std::min(instances, turn_max));

@@ -55,6 +55,11 @@ http::Response PortFailures::take(const http::Request& request) {
   for (const json::Value& failure : (*json)["failures"].items()) {
     if (const std::string_view fault = failure["tunnel"].as_string(); !fault.empty()) {
       report.tunnel.emplace(failure["reason"].as_string(), fault == names::tunnel_is_silent);
+    } else if (failure["denial"].as_bool()) {
+      const auto words =
+          report.by_app.emplace(failure["app"].as_string(),
+                                fmt::format("on {} {}", machine, failure["reason"].as_string()));
+      report.denials.insert(*words);
     } else if (report.by_app.size() < names::port_failures_max) {
       const auto words = report.by_app.emplace(
           failure["app"].as_string(),
@@ -103,6 +108,16 @@ std::map<std::string, std::string> PortFailures::unpublished() const {
   for (const auto& [reporter, report] : reports_) {
     if (report.expires > lane_.now()) {
       all.insert(report.unpublished.begin(), report.unpublished.end());
+    }
+  }
+  return all;
+}
+
+std::map<std::string, std::string> PortFailures::denials() const {
+  std::map<std::string, std::string> all;
+  for (const auto& [reporter, report] : reports_) {
+    if (report.expires > lane_.now()) {
+      all.insert_range(report.denials);
     }
   }
   return all;

@@ -24,7 +24,7 @@ const Json& resetting_values() {
       "uris": [], "readinessChecks": [], "secrets": {}, "user": "", "files": [], "initSteps": [],
       "stopSignal": "", "check": {}, "mode": "replicated", "stableIdentity": false,
       "colocate": false, "rebalance": true, "restartPolicy": "always", "container": {},
-      "primaryCheck": {}, "autoscale": {}})")
+      "primaryCheck": {}, "autoscale": {}, "allowFrom": []})")
                    .value_or({});
     const Json defaults = app_to_json(new_app());
     for (const auto& [name, value] : defaults.members()) {

@@ -216,6 +216,7 @@ bool runs_the_same(App a, const App& b) {
   a.priority = b.priority;
   a.min_available = b.min_available;
   a.autoscale = b.autoscale;
+  a.allow_from = b.allow_from;
   a.role = b.role;
   a.accepted_roles = b.accepted_roles;
   a.serving_min_milli = b.serving_min_milli;

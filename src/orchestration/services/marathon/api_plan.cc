@@ -13,6 +13,7 @@
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/records/record_json.h"
+#include "orchestration/services/spec/network/allow_from.h"
 #include "orchestration/services/spec/pods.h"
 #include "orchestration/services/spec/scaling/autoscale.h"
 #include "platform/http/long_answer.h"
@@ -47,6 +48,7 @@ Json compared_form(const core::App& app) {
     json.set("minAvailable", app.min_available);
   }
   write_autoscale(app, "autoscale", &json);
+  write_allow_from(app, &json);
   return json.set("upgradeStrategy", app_to_json(app)["upgradeStrategy"]);
 }
 

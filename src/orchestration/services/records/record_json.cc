@@ -267,6 +267,9 @@ void write_upgrade_beside(const core::App& app, const std::string& prefix, Json*
     json->set(prefix + "min_available", app.min_available);
   }
   write_autoscale(app, prefix + "autoscale", json);
+  if (!app.allow_from.empty()) {
+    json->set(prefix + "allow_from", app.allow_from);
+  }
   if (app.forbids_overlap) {
     json->set(prefix + "forbids_overlap", true);
   }
@@ -303,6 +306,7 @@ void read_upgrade_beside(const Json& json, const std::string& prefix, core::App*
   app->priority = static_cast<std::uint32_t>(json[prefix + "priority"].as_int(app->priority));
   app->min_available = static_cast<std::uint32_t>(json[prefix + "min_available"].as_int());
   read_autoscale(json.find(prefix + "autoscale"), app, &ignored);
+  app->allow_from = json[prefix + "allow_from"].as_string();
   app->forbids_overlap = json[prefix + "forbids_overlap"].as_bool();
   app->requeues = json[prefix + "requeues"].as_bool();
   const std::set<std::string> fields = words(json[prefix + "applied_fields"]);
@@ -322,10 +326,12 @@ void read_upgrade_beside(const Json& json, const std::string& prefix, core::App*
 }
 
 Json stored_app(const core::App& app) {
-  if (app.priority != placement::default_priority || app.min_available != 0 || app.autoscale) {
+  if (app.priority != placement::default_priority || app.min_available != 0 || app.autoscale ||
+      !app.allow_from.empty()) {
     core::App plain = app;  // these are stored beside the app
     plain.min_available = 0;
     plain.autoscale.reset();
+    plain.allow_from.clear();
     plain.priority = placement::default_priority;
     return stored_app(plain);
   }

@@ -15,6 +15,7 @@
 #include "orchestration/services/spec/container.h"
 #include "orchestration/services/spec/failover/fields.h"
 #include "orchestration/services/spec/field_types.h"
+#include "orchestration/services/spec/network/allow_from.h"
 #include "orchestration/services/spec/pods.h"
 #include "orchestration/services/spec/quantities.h"
 #include "orchestration/services/spec/readiness.h"
@@ -69,6 +70,7 @@ class AppReader {
                    json_.find("restartPolicy") != nullptr, json_.find("restartsMax") != nullptr},
                   &app_, &faults_);
     read_autoscale(given("autoscale"), &app_, &faults_);
+    read_allow_from(given("allowFrom"), &app_, &faults_);
     refuse_others();
     read_kept_data();
     app_.stops_after = lease_length(app_);

@@ -4,6 +4,7 @@
 
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/spec/app_parts.h"
+#include "orchestration/services/spec/network/allow_from.h"
 #include "orchestration/services/spec/scaling/autoscale.h"
 #include "orchestration/services/spec/unknown_fields.h"
 
@@ -237,6 +238,7 @@ void write_workload(const core::App& app, Json* json) {
     json->set("minAvailable", app.min_available);
   }
   write_autoscale(app, "autoscale", json);
+  write_allow_from(app, json);
   const bool gives_up = app.restarts_max != core::restarts_without_end;
   if (app.keeps_result) {
     Json restart =
