@@ -166,6 +166,8 @@ constexpr Key rows[] = {
     {"services.*.healthcheck.start_period", duration},
     {"services.*.healthcheck.test", texts},
     {"services.*.healthcheck.timeout", duration},
+    {"services.*.x-allow-from", texts, honored,
+     "[Callers outside the namespace](network-policy.md), such as `/pay` or `/pay:5432`."},
     {"services.*.x-primary-check", section, honored,
      "Only the replica that passes gets the service's traffic."},
     {"services.*.x-primary-check.disable", boolean},

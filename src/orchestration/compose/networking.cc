@@ -260,7 +260,8 @@ Json mapping_of(const Node& port, Draft* draft) {
 
 void share_network(const Node& owner, Draft* draft) {
   const Node& service = draft->service;
-  for (const std::string key : {"ports", "extra_hosts", "dns", "dns_search", "dns_opt"}) {
+  for (const std::string key :
+       {"ports", "extra_hosts", "dns", "dns_search", "dns_opt", "x-allow-from"}) {
     if (!service[key].children.empty()) {
       draft->reject(service[key], key, "belongs to " + owner.key + ", whose network it shares");
     }
@@ -274,6 +275,13 @@ void share_network(const Node& owner, Draft* draft) {
 
 void add_networking(Draft* draft) {
   const Node& service = draft->service;
+  Json callers = Json::array();
+  for (const Node& caller : service["x-allow-from"].children) {
+    callers.push(caller.text);
+  }
+  if (!callers.items().empty()) {
+    draft->app.set("allowFrom", std::move(callers));
+  }
   const std::string mode = network_mode_of(draft->project, service);
   if (const Node& owner = network_owner_of(draft->project, service);
       &owner != &service && mode != "host") {

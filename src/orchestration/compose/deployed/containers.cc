@@ -27,8 +27,8 @@ Json whole_definition(const Draft& draft) {
 // Without what follows from its number of replicas, from other services, from where it is placed,
 // and from the contents of its configs and secrets: Compose replaces no container for these.
 Json own_definition(const Draft& draft) {
-  constexpr std::string_view derived[] = {"instances", "upgradeStrategy", "dependencies",
-                                          "files",     "colocate",        "constraints"};
+  constexpr std::string_view derived[] = {"instances", "upgradeStrategy", "dependencies", "files",
+                                          "colocate",  "constraints",     "allowFrom"};
   Json app = Json::object();
   for (const auto& [name, value] : draft.app.members()) {
     if (!std::ranges::contains(derived, name)) {
