@@ -7,6 +7,7 @@
 #include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/node_parts.h"
 #include "orchestration/agent/runner/limits.h"
+#include "orchestration/agent/runner/task_networks.h"
 #include "orchestration/agent/views.h"
 #include "orchestration/mesos/internal.h"
 #include "orchestration/mesos/v1.h"
@@ -22,6 +23,17 @@ using mesos::internal::MasterEvent;
 
 // How long the last words to master and disk may take.
 constexpr Duration end_patience = Duration::millis(300);
+
+bool changes_tasks(const core::EventBody& event, const core::Effects& effects) {
+  return std::holds_alternative<core::ContainerGone>(event) ||
+         std::holds_alternative<core::SpawnFailed>(event) ||
+         std::ranges::any_of(effects, [](const core::Effect& effect) {
+           const auto* persist = std::get_if<core::Persist>(&effect);
+           return persist != nullptr &&
+                  (std::holds_alternative<core::LaunchIntended>(persist->record) ||
+                   std::holds_alternative<core::TaskAdded>(persist->record));
+         });
+}
 
 }  // namespace
 
@@ -48,6 +60,13 @@ void Node::step(core::EventBody body) {
   trace(ports_.lane.log(), "agent", ">", event);
   counters_.take(*core_, event.body);
   core_->step(event, effects);
+  if (options_.keep_task_networks && core_->recovered() &&
+      (task_networks_ == nullptr || changes_tasks(event.body, effects))) {
+    task_networks_ = task_networks_ != nullptr ? task_networks_ : std::make_shared<TaskNetworks>();
+    if (auto text = task_networks_->update(*core_)) {
+      ports_.journal_lane.post(std::bind_front(options_.keep_task_networks, *std::move(text)));
+    }
+  }
   for (const core::Effect& effect : effects) {
     trace(ports_.lane.log(), "agent", "<", effect);
     perform(effect);

@@ -1,3 +1,4 @@
 synod_folder(agent/runner LINKS synod_storage synod_base synod_ports synod_mesos synod_translate synod_containerizer
   synod_agent_core synod_agent_model synod_agent_os synod_agent_images synod_agent_fetcher synod_agent_secrets
+  synod_access synod_json synod_resources
   TEST_LINKS synod_agent synod_sim synod_executor synod_machine)
