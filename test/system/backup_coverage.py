@@ -25,7 +25,7 @@ def causes(rig, code):
 
 
 def zk(rig, words, **more):
-    return rig.synod(f'zk {words} --zk zk://{rig.ask("ensemble show shop/zk")["connect"]}', **more).strip()
+    return rig[1].shell(f'synod zk {words} --zk zk://{rig.ask("ensemble show shop/zk")["connect"]}', **more).strip()
 
 
 def data_without_a_backup_is_a_warning(rig):

@@ -133,7 +133,7 @@ def the_mtu_is_too_small(rig):
 
 
 def a_new_scheduler_cuts_nothing(rig):
-    """Without a standby, its first table has no agents."""
+    """Without a standby, it knows no agent at first."""
     client = clients.Client(lambda _: clients.fetch(rig[2], 'api.example.com', timeout=2), 0.1)
     try:
         rig[1].shell('systemctl restart synod-master synod-services')
@@ -159,6 +159,8 @@ def a_node_without_its_agent_stays_a_peer(rig):
     rig[3].shell('systemctl kill --signal=STOP --kill-who=main synod-agent')
     eventually(lambda: rig[2].shell(HAS_SUBNET_OF_H3, code=1), 200)
     is_hidden(rig, *paths(rig)['from root to a port that was not assigned'])
+    as_task = 'setpriv --reuid $(ps -o uid= -p $(pgrep -of "^python3 -m http.server 4500"))'
+    rig[3].shell(f'{as_task} curl -sS -m 10 -o /dev/null {rig[2].address}:80')
 
 
 def a_removed_node_gets_nothing(rig):

@@ -3,6 +3,7 @@
 // Threads  Confined to its Lane.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -21,10 +22,15 @@ class Command {
   // the program wrote to standard error.
   using Done = std::function<void(const Status&)>;
 
+  enum class Output : std::uint8_t { dropped, kept };
+
   Command(ports::Lane& lane, ports::Processes& processes, std::vector<std::string> argv,
-          Bytes input, Done done);
+          Bytes input, Done done, Output output = Output::dropped);
   // Kills the program if it still runs.
   ~Command();
+
+  // Its first 64 KiB.
+  const Bytes& output() const { return output_.text; }
 
  private:
   struct Pipe final : ports::StreamHandler {
@@ -45,6 +51,7 @@ class Command {
   std::unique_ptr<ports::Child> child_;
   std::unique_ptr<ports::ProcessWatch> watch_;
   Pipe input_;
+  Pipe output_;
   Pipe errors_;
   ports::TimerId timer_;
 };

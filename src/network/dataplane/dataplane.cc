@@ -27,11 +27,7 @@ Dataplane::Dataplane(const DataplanePorts& ports, names::Directory& directory,
   }
   refresh_addresses();
   if (options_.tunnel) {
-    tunnel_ = std::make_unique<Tunnel>(Tunnel::Host{lane_, network_, ports.processes,
-                                                    ports.tunnel_environment, ports.tunnel_applied},
-                                       directory, *options_.tunnel);
-    tunnel_probe_ = std::make_unique<TunnelProbe>(lane_, ports.listening_datagrams, tunnel_->plan(),
-                                                  options_.address);
+    start_tunnel(ports, directory);
   }
   if (options_.overlay) {
     overlay_ = std::make_unique<Overlay>(lane_, ports.processes, directory, *options_.overlay,
@@ -43,6 +39,26 @@ Dataplane::Dataplane(const DataplanePorts& ports, names::Directory& directory,
     firewall_probe_ =
         std::make_unique<FirewallProbe>(lane_, ports.processes, directory.table(),
                                         std::bind_front(&Gateway::hosts_container, &gateway_));
+  }
+}
+
+void Dataplane::start_tunnel(const DataplanePorts& ports, names::Directory& directory) {
+  const auto virtual_ip_of = [this](const names::core::Row& row) {
+    return virtual_ips_ == nullptr ? "" : virtual_ips_->address_of(row);
+  };
+  policy_ = std::make_unique<Policy>(lane_, ports.processes, directory,
+                                     PolicyMachine{ports.uid_of, virtual_ip_of});
+  tunnel_ = std::make_unique<Tunnel>(
+      Tunnel::Host{lane_, network_, ports.processes, ports.tunnel_environment, ports.tunnel_applied,
+                   std::bind_front(&Policy::set_tunnel, policy_.get())},
+      directory, *options_.tunnel);
+  tunnel_probe_ = std::make_unique<TunnelProbe>(lane_, ports.listening_datagrams, tunnel_->plan(),
+                                                options_.address);
+}
+
+void Dataplane::set_tasks(std::vector<TaskNetwork> tasks) {
+  if (policy_ != nullptr) {
+    policy_->set_tasks(std::move(tasks));
   }
 }
 
@@ -79,6 +95,7 @@ void Dataplane::start_virtual_ips(const DataplanePorts& ports, names::Directory&
     handler.lost = [this] {
       if (tunnel_ != nullptr) {
         tunnel_->repair();
+        policy_->repair();
       }
     };
     steering_ = std::make_unique<Steering>(lane_, network_, ports.listening_datagrams,
@@ -209,6 +226,9 @@ std::vector<names::PortFailure> Dataplane::failures(std::size_t count_max) const
     const auto more = firewall_probe_->failures(count_max - all.size());
     all.append_range(more);
   }
+  if (policy_ != nullptr) {
+    all.append_range(policy_->failures(count_max - all.size()));
+  }
   return all;
 }
 
@@ -229,6 +249,9 @@ void Dataplane::retire(const Successor& successor) {
   if (tunnel_ != nullptr && successor.has_tunnel) {
     tunnel_->freeze();
   }
+  if (policy_ != nullptr) {
+    successor.has_tunnel ? policy_->freeze() : policy_->uninstall([] {});
+  }
   tunnel_probe_.reset();
   overlay_probe_.reset();
   firewall_probe_.reset();
@@ -237,7 +260,7 @@ void Dataplane::retire(const Successor& successor) {
 
 void Dataplane::uninstall(std::function<void()> done) {
   auto last = [this, done = std::move(done)] {
-    tunnel_ != nullptr ? tunnel_->uninstall(done) : done();
+    tunnel_ != nullptr ? policy_->uninstall([this, done] { tunnel_->uninstall(done); }) : done();
   };
   auto then = [this, last = std::move(last)] {
     overlay_ != nullptr ? overlay_->uninstall(last) : last();

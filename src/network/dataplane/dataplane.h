@@ -16,6 +16,7 @@
 #include "network/dataplane/group_names.h"
 #include "network/dataplane/overlay.h"
 #include "network/dataplane/overlay_probe.h"
+#include "network/dataplane/policy.h"
 #include "network/dataplane/standby_addresses.h"
 #include "network/dataplane/tunnel.h"
 #include "network/dataplane/tunnel_probe.h"
@@ -38,6 +39,7 @@ struct DataplanePorts {
   // See Tunnel::Host.
   std::vector<std::string> tunnel_environment = {};
   std::function<void(const TunnelPlan&)> tunnel_applied = {};
+  decltype(PolicyMachine::uid_of) uid_of = {};  // needed with a tunnel
 };
 
 struct DataplaneOptions {
@@ -74,6 +76,7 @@ class Dataplane {
   // The text of the machine's resolv.conf.
   void forward_by(std::string_view resolv_conf);
   void reserve(const ServerAddresses& reserved);
+  void set_tasks(std::vector<TaskNetwork> tasks);
   std::vector<names::PortFailure> failures(std::size_t count_max) const;
   // "": containers reach the app where its instances are.
   std::string address_for_containers(const names::core::Row& row) const;
@@ -96,6 +99,7 @@ class Dataplane {
 
  private:
   void start_virtual_ips(const DataplanePorts& ports, names::Directory& directory);
+  void start_tunnel(const DataplanePorts& ports, names::Directory& directory);
   void start_dns(const DataplanePorts& ports, names::Directory& directory);
   void refresh_addresses();
   void refresh_addresses_within(Duration delay);
@@ -108,6 +112,7 @@ class Dataplane {
   std::unique_ptr<Steering> steering_;
   std::unique_ptr<VirtualIps> virtual_ips_;
   std::unique_ptr<CoordinatorRelay> coordinators_;
+  std::unique_ptr<Policy> policy_;
   std::unique_ptr<Tunnel> tunnel_;
   std::unique_ptr<TunnelProbe> tunnel_probe_;
   std::unique_ptr<Overlay> overlay_;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -27,25 +28,42 @@ std::string overlay_mac(const std::string& machine) {
                      address >> 8 & 255, address & 255);
 }
 
+// The device learns nothing by itself. A node is reached at its address and at its subnet's first.
+std::string neighbors_script(const Subnets& peers, const std::set<std::string>& nodes) {
+  std::string neighbors;
+  std::string destinations;
+  const auto add_neighbor = [&neighbors](const std::string& address, const std::string& node) {
+    neighbors += fmt::format("neigh replace {} lladdr {} dev synodvx nud permanent\n", address,
+                             overlay_mac(node));
+  };
+  for (const std::string& node : nodes) {
+    add_neighbor(node, node);
+    destinations += fmt::format("fdb replace {} dev synodvx dst {}\n", overlay_mac(node), node);
+  }
+  for (const auto& [peer, subnet] : peers) {
+    add_neighbor(subnet.at(0), peer);
+  }
+  return fmt::format("ip -batch - <<END\n{}END\nbridge -batch - <<END\n{}END\n", neighbors,
+                     destinations);
+}
+
 // Idempotent. Only the agents' addresses may send into the overlay, and not their containers,
 // which are masqueraded as these.
 std::string overlay_script(const IpRange& own, const std::string& machine, const Subnets& peers,
+                           const std::set<std::string>& nodes,
                            const std::map<std::string, Instant>& departed) {
   std::set<std::string> closed{to_string(own)};
   for (const auto& [subnet, since] : departed) {
     closed.insert(subnet);
   }
   std::string senders = machine;
+  for (const std::string& node : nodes) {
+    senders += ", " + node;
+  }
   std::string subnets;
-  std::string neighbors;
-  std::string destinations;
   for (const auto& [peer, subnet] : peers) {
-    senders += ", " + peer;
     subnets += " " + to_string(subnet);
     closed.erase(to_string(subnet));
-    neighbors += fmt::format("neigh replace {} lladdr {} dev synodvx nud permanent\n", subnet.at(0),
-                             overlay_mac(peer));
-    destinations += fmt::format("fdb replace {} dev synodvx dst {}\n", overlay_mac(peer), peer);
   }
   return fmt::format(
       R"sh(set -e
@@ -56,9 +74,6 @@ source=
 device=$(ip -o route get {any_peer} 2>/dev/null | sed -n '1s/.* dev \([^ ]*\).*/\1/p')
 mtu=$(ip -o link show dev "$device" 2>/dev/null | sed -n 's/.* mtu \([0-9]*\).*/\1/p')
 [ "$device" != lo ] || mtu=
-# Release 0.5.0 tied it to the interface that has the address.
-tied=$(ip -d -o link show synodvx 2>/dev/null | sed -n 's/.* vxlan .* dev \([^ ]*\).*/\1/p')
-[ -z "$tied" ] || [ -z "$mtu" ] || [ "$tied" = "$device" ] || ip link del synodvx
 nft -f - <<END
 add table ip synod_overlay
 delete table ip synod_overlay
@@ -81,20 +96,21 @@ if ! ip -o addr show dev synodvx 2>/dev/null | grep -qF ' {own}/32 ' ||
   ip link add synodvx address {mac} type vxlan id 87 $source dstport {port} nolearning noudpcsum gbp
   ip addr add {own}/32 dev synodvx
 fi
+# The first packets of tasks' connections to other machines pass here too (policy_rules.h).
+echo 2 2>/dev/null >/proc/sys/net/ipv4/conf/synodvx/rp_filter || true
 ip -batch - <<END
 link set synodvx ${{mtu:+mtu $((mtu - {overhead}))}} up
-{neighbors}END
-bridge -batch - <<END
-{destinations}END
-route_overlay '{subnets}' '{closed}' '{senders}'
+route replace default dev synodvx table {port} proto kernel
+END
+{neighbors}route_overlay '{subnets}' '{closed}' '{senders}'
 )sh",
       fmt::arg("machine", machine),
       fmt::arg("any_peer", peers.empty() ? machine : peers.begin()->first),
       fmt::arg("port", overlay_port), fmt::arg("senders", senders),
       fmt::arg("mac", overlay_mac(machine)), fmt::arg("own", own.at(0)),
-      fmt::arg("closed", fmt::join(closed, " ")), fmt::arg("neighbors", neighbors),
-      fmt::arg("functions", overlay_routes_sh), fmt::arg("destinations", destinations),
-      fmt::arg("subnets", subnets),
+      fmt::arg("closed", fmt::join(closed, " ")),
+      fmt::arg("neighbors", neighbors_script(peers, nodes)),
+      fmt::arg("functions", overlay_routes_sh), fmt::arg("subnets", subnets),
       fmt::arg("overhead", vxlan_overhead_bytes + tunnel_overhead_bytes));
 }
 
@@ -160,8 +176,7 @@ bool Overlay::reaches(const names::core::Instance& instance) const {
 }
 
 void Overlay::on_change(const names::core::Change& change) {
-  if (std::ranges::any_of(change.apps,
-                          [](const auto& one) { return one.name.starts_with(agent_rows); })) {
+  if (changes_nodes(change)) {
     apply_later(Duration());
   }
 }
@@ -189,9 +204,12 @@ void Overlay::apply() {
     peers_changed_();
   }
   report(peers.conflict, &conflict_);
+  // Also those without a subnet, such as unreachable ones: their processes still connect.
+  std::set<std::string> nodes = plan_tunnel(directory_.table(), {machine_, "", "", {}}).encrypted;
+  nodes.insert_range(std::views::keys(peers_));
   command_ = std::make_unique<Command>(
       lane_, processes_, std::vector<std::string>{"/bin/sh"},
-      overlay_script(own_, machine_, peers_, departed_), [this](const Status& status) {
+      overlay_script(own_, machine_, peers_, nodes, departed_), [this](const Status& status) {
         command_.reset();
         report(status ? "" : status.error().message, &failure_);
         apply_later(is_stale_ ? Duration() : overlay_refresh_interval);

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "network/dataplane/overlay.h"
-#include "network/names/core/tunnel_keys.h"
 
 namespace synod::dataplane {
 namespace {
@@ -12,8 +11,6 @@ namespace {
 constexpr Duration tunnel_refresh_interval = Duration::seconds(30);
 constexpr Duration tunnel_retry_interval = Duration::seconds(5);
 constexpr Duration device_check_interval = Duration::seconds(1);
-// For the agents to register with a new master, and the scheduler to ask it.
-constexpr Duration table_completes_within = Duration::seconds(20);
 // Afterwards the address may be that of an ordinary host.
 constexpr Duration departed_peer_closed_for = Duration::seconds(3600);
 
@@ -36,9 +33,7 @@ Tunnel::~Tunnel() {
 }
 
 void Tunnel::on_change(const names::core::Change& change) {
-  if (std::ranges::any_of(change.apps, [](const auto& one) {
-        return one.name.starts_with(agent_rows) || one.name == names::core::unreachable_keys_row;
-      })) {
+  if (changes_nodes(change)) {
     apply_later(Duration());
   }
 }
@@ -60,18 +55,10 @@ void Tunnel::apply() {
     host_.lane.log().info("dataplane", "other machines: {} in the tunnel, {} without it",
                           plan_.encrypted.size(), plan_.plaintext.size());
   }
-  const Instant now = host_.lane.now();
-  if (may_be_incomplete(before, plan_, options_.machine)) {
-    complete_at_ = now + table_completes_within;
-  }
-  const Departed departed = now < complete_at_ ? Departed::stay_peers
-                            : now - departure_at_ < departed_peer_closed_for
+  const Departed departed = host_.lane.now() - departure_at_ < departed_peer_closed_for
                                 ? Departed::stay_unreachable
                                 : Departed::are_forgotten;
-  TunnelPlan former = std::exchange(installed_, plan_);
-  if (departed == Departed::stay_peers) {
-    installed_.keys.merge(former.keys);
-  }
+  host_.planned(plan_);
   std::vector<std::string> argv{"/usr/bin/env"};
   argv.append_range(host_.environment);
   argv.insert(argv.end(), {"/bin/sh", "-s", options_.private_key_file});
@@ -87,12 +74,9 @@ void Tunnel::on_applied(const Status& status) {
     host_.lane.log().error("dataplane", "cannot set up the tunnel: {}", failure);
   }
   if (status) {
-    host_.applied(installed_);
+    host_.applied(plan_);
   }
-  const bool is_settled = status && installed_.keys.size() == plan_.keys.size();
-  apply_later(is_stale_    ? Duration()
-              : is_settled ? tunnel_refresh_interval
-                           : tunnel_retry_interval);
+  apply_later(is_stale_ ? Duration() : status ? tunnel_refresh_interval : tunnel_retry_interval);
 }
 
 // wireguard-go takes its device along when it crashes.

@@ -24,6 +24,7 @@ class Tunnel final : public names::DirectoryListener {
     ports::Processes& processes;
     std::vector<std::string> environment;  // of wireguard-go: NAME=VALUE
     std::function<void(const TunnelPlan&)> applied;
+    std::function<void(const TunnelPlan&)> planned;  // before that, also if it then fails
   };
 
   Tunnel(Host host, names::Directory& directory, TunnelOptions options);
@@ -51,8 +52,6 @@ class Tunnel final : public names::DirectoryListener {
   names::Directory& directory_;
   const TunnelOptions options_;
   TunnelPlan plan_;
-  TunnelPlan installed_;  // with the peers that stay until the table is complete
-  Instant complete_at_;
   Instant departure_at_;  // the last one; a predecessor may have seen one just now
   std::string failure_;
   bool is_stale_ = false;

@@ -31,11 +31,11 @@ set_peers() {
     *"	$public_key	$port	"*) ;;
     *) wg set "$device" private-key "$1" listen-port "$port" || return ;;
   esac
-  printf '%s\n%s' "$present" "$keys" | awk -v port="$port" -v keeps="$keeps_peers" '
+  printf '%s\n%s' "$present" "$keys" | awk -v port="$port" '
     $1 == "peer" { wanted[$2] = $3 }
     NF == 8 { present[$1] = $4 }
     END {
-      for (key in present) if (!(key in wanted) && !keeps) print "peer", key, "remove"
+      for (key in present) if (!(key in wanted)) print "peer", key, "remove"
       for (key in wanted) if (present[key] != wanted[key] "/32")
         print "peer", key, "endpoint", wanted[key] ":" port, "allowed-ips", wanted[key] "/32 persistent-keepalive 25"
     }' | xargs -r -L 200 wg set "$device"
@@ -55,13 +55,13 @@ set_routes() {
     echo "encrypted $encrypted"
     echo "plaintext $plaintext"
     ip -o -4 route show table $table 2>/dev/null
-  } | awk -v way="$1" -v keeps="$keeps_departed" -v keeps_peers="$keeps_peers" -v end="table $table proto kernel" '
+  } | awk -v way="$1" -v keeps="$keeps_departed" -v overlay="$overlay_port" -v end="table $table proto kernel" '
     $1 == "encrypted" || $1 == "plaintext" { for (i = 2; i <= NF; i++) wanted[$i] = $1; next }
-    keeps_peers && !(($1 ~ /^[0-9]/ ? $1 : $2) in wanted) { next }
     $1 == "unreachable" { if (!($2 in wanted) && !keeps) print "route del unreachable", $2, "metric 9", end; next }
     $1 == "throw" { if (!($2 in wanted) || wanted[$2] == "encrypted" && way == "") print "route del throw", $2, end; next }
     !($1 in wanted) { print "route del", $1, "dev", $3, end }
     END {
+      print "route replace unreachable default metric 9 table", overlay, "proto kernel"
       for (peer in wanted) {
         if (wanted[peer] == "plaintext") { print "route replace throw", peer, end; continue }
         print "route replace unreachable", peer, "metric 9", end
@@ -70,7 +70,7 @@ set_routes() {
     }' | ip -force -batch -
 }
 
-own_rules() { ip -4 rule show | grep '^848[0-3]:'; }
+own_rules() { ip -4 rule show | grep -E '^(8479|848[0-3]):'; }
 rule_removals() { own_rules | sed 's/^\([0-9]*\):.*/rule del pref \1/'; }
 
 # The last rule does nothing. Others jump to it, and its mark is the checksum of them all.
@@ -88,16 +88,11 @@ set_rules() {
 }
 
 # A connection stays in the tunnel once one of its packets was there, whoever has the other end.
+# A task's first packet takes the overlay, which is in the tunnel too and carries its namespace (policy_rules.h).
 # Behind NAT, the tunnel passes the router that would translate this machine's address.
 set_filter() {
   nft add table ip synod_tunnel 2>/dev/null || return 0 # without nftables there are no containers either
-  peers=$(
-    {
-      echo "$encrypted" | tr ' ' '\n'
-      [ "$keeps_peers" = 0 ] || ip -o -4 route show table $table 2>/dev/null | awk -v listed=" $plaintext " '
-        $2 == "dev" && !index(listed, " " $1 " ") { print $1 }'
-    } | sort -u | xargs | tr ' ' ,
-  )
+  peers=$(echo "$encrypted" | tr ' ' ,)
   nft -f - <<RULES
 delete table ip synod_tunnel
 table ip synod_tunnel {
@@ -105,6 +100,7 @@ table ip synod_tunnel {
   chain arriving {
     type filter hook prerouting priority -140
     iifname "$device" ct mark set ct mark | $mark accept
+    iifname "synodvx" ip saddr @peers ct mark set ct mark | $mark accept
     iifname "synod*" ip daddr @peers meta mark set meta mark | $mark
     ip saddr @peers udp dport $overlay_port drop
   }
@@ -114,18 +110,20 @@ table ip synod_tunnel {
   }
   chain leaving {
     type filter hook postrouting priority 0
-    oifname != "$device" ip daddr @peers meta mark & $mark != 0 drop
-    oifname != "$device" return
+    oifname != { "$device", "synodvx" } ip daddr @peers meta mark & $mark != 0 drop
+    oifname != "$device" ip daddr != @peers return
+    oifname != { "$device", "synodvx" } return
     ct mark set ct mark | $mark
+    oifname "synodvx" iif 0 return
     tcp flags & syn == syn tcp option maxseg size set rt mtu
   }
   chain source {
     type nat hook postrouting priority 99
-    oifname "$device" ip saddr != $machine snat to $machine
+    oifname { "$device", "synodvx" } ip daddr @peers ip saddr != $machine snat to $machine
   }
   chain destination {
     type nat hook prerouting priority -99
-    ${behind_nat:+"iifname $device ip daddr $machine dnat to $behind_nat"}
+    ${behind_nat:+"iifname { $device, synodvx } ip daddr $machine dnat to $behind_nat"}
   }
 }
 RULES
@@ -150,6 +148,7 @@ install_tunnel() {
 remove_tunnel() {
   rule_removals | ip -4 -batch -
   ip -4 route flush table $table
+  ip -4 route flush table 8487
   nft delete table ip synod_tunnel
   remove_devices
 }

@@ -5,11 +5,14 @@
 
 #include <algorithm>
 #include <optional>
+#include <ranges>
 
 #include "network/dataplane/overlay.h"
 #include "network/dataplane/tunnel.sh.h"
+#include "network/names/core/allow_rules.h"
 #include "network/names/core/tunnel_keys.h"
 #include "platform/base/text/base64.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::dataplane {
 namespace {
@@ -31,7 +34,16 @@ bool is_reachable_address(const std::string& address) {
 
 TunnelPlan plan_tunnel(const names::core::Table& table, const TunnelOptions& options) {
   TunnelPlan plan;
-  plan.epoch = table.version().epoch;
+  plan.task_ports.insert_range(options.task_ports);
+  const auto take = [&plan](std::string_view announced) {
+    const auto parts = text::split(announced, '.');
+    for (const std::string_view ports : parts | std::views::drop(1)) {
+      if (const auto span = names::core::parse_port_span(ports)) {
+        plan.task_ports.emplace(span->first, span->last);
+      }
+    }
+    return key_for_wg(std::string(parts.empty() ? "" : parts.front()));
+  };
   // Of the agents that share a machine, only one has the overlay.
   std::map<std::string, std::optional<std::string>> announced;
   for (auto row = table.rows().lower_bound(agent_rows);
@@ -45,7 +57,7 @@ TunnelPlan plan_tunnel(const names::core::Table& table, const TunnelOptions& opt
       std::optional<std::string>& key = announced[agent.address];
       if (const auto label = labels.find(names::core::tunnel_key_label(id));
           label != labels.end()) {
-        key = key_for_wg(label->second);
+        key = take(label->second);
       }
     }
   }
@@ -53,7 +65,7 @@ TunnelPlan plan_tunnel(const names::core::Table& table, const TunnelOptions& opt
     for (const auto& [id, words] : row->app.labels) {
       const std::size_t blank = words.find(' ');
       if (const std::string address = words.substr(0, blank); is_reachable_address(address)) {
-        announced.try_emplace(address, key_for_wg(words.substr(blank + 1)));
+        announced.try_emplace(address, take(words.substr(blank + 1)));
       }
     }
   }
@@ -69,25 +81,35 @@ TunnelPlan plan_tunnel(const names::core::Table& table, const TunnelOptions& opt
   return plan;
 }
 
-bool may_be_incomplete(const TunnelPlan& before, const TunnelPlan& plan,
-                       const std::string& machine) {
-  return !plan.names.contains(machine) ||
-         (plan.epoch != before.epoch && !std::ranges::includes(plan.encrypted, before.encrypted));
+std::string tunnel_announcement(const TunnelOptions& options) {
+  std::string text = options.public_key;
+  for (const auto& [first, last] : options.task_ports) {
+    text += fmt::format(".{}-{}", first, last);
+  }
+  return options.public_key.empty() ? "" : text;
 }
 
-std::string tunnel_rules(const TunnelOptions& options) {
+bool changes_nodes(const names::core::Change& change) {
+  return std::ranges::any_of(change.apps, [](const auto& one) {
+    return one.name.starts_with(agent_rows) || one.name == names::core::unreachable_keys_row;
+  });
+}
+
+std::string tunnel_rules(const TunnelPlan& plan) {
   constexpr std::pair<std::uint64_t, std::uint64_t> drbd_ports{17000, 17999};
   // Namespaces' users lie above the 16 bits of ordinary accounts.
-  std::string rules =
-      "pref 8480 fwmark 0x1000000/0x1000000 lookup 8488\n"
-      "pref 8480 uidrange 65536-4294967294 lookup 8488\n";
+  std::string rules = fmt::format(
+      "pref 8479 fwmark {0:#x}/{0:#x} lookup {1}\n"
+      "pref 8480 fwmark {2:#x}/{2:#x} lookup 8488\n"
+      "pref 8480 uidrange 65536-4294967294 lookup 8488\n",
+      first_packet_mark, overlay_port, tunnel_mark);
   // A client's own port may lie in the tasks' range, and a broken tunnel must cost no quorum.
   for (const int port : {2181, 2888, 5050, 5051, 8080, int{tunnel_port}}) {
     rules += fmt::format("pref 8481 sport {0} goto 8483\npref 8481 dport {0} goto 8483\n", port);
   }
   std::set<std::pair<std::uint64_t, std::uint64_t>> ranges{
       {overlay_port, overlay_port}, {tunnel_probe_port, tunnel_probe_port}, drbd_ports};
-  for (const auto& [first, last] : options.task_ports) {
+  for (const auto& [first, last] : plan.task_ports) {
     // The kernel takes neither 0 nor 65535.
     ranges.emplace(std::clamp<std::uint64_t>(first, 1, 65534),
                    std::clamp<std::uint64_t>(last, 1, 65534));
@@ -109,13 +131,12 @@ std::string tunnel_script(const TunnelOptions& options, const TunnelPlan& plan, 
   return fmt::format(
       "{}\n"
       "machine={} device=wgsynod{:08x} device_address={} public_key={}\n"
-      "port={} overlay_port={} overhead={} keeps_peers={:d} keeps_departed={:d}\n"
+      "port={} overlay_port={} overhead={} keeps_departed={:d}\n"
       "encrypted='{}'\nplaintext='{}'\nkeys='{}'\nrules='{}'\n"
       "install_tunnel \"$1\" </dev/null\n",
       tunnel_sh, options.machine, number, tunnel_device_address, key_for_wg(options.public_key),
-      tunnel_port, overlay_port, tunnel_overhead_bytes, departed == Departed::stay_peers,
-      departed != Departed::are_forgotten, fmt::join(plan.encrypted, " "),
-      fmt::join(plan.plaintext, " "), keys, tunnel_rules(options));
+      tunnel_port, overlay_port, tunnel_overhead_bytes, departed != Departed::are_forgotten,
+      fmt::join(plan.encrypted, " "), fmt::join(plan.plaintext, " "), keys, tunnel_rules(plan));
 }
 
 std::string tunnel_removal_script() { return std::string(tunnel_sh) + "\nremove_tunnel\n"; }

@@ -21,6 +21,9 @@ namespace synod::dataplane {
 inline constexpr std::uint16_t tunnel_port = 8488;
 inline constexpr std::uint16_t tunnel_probe_port = 8489;  // inside the tunnel
 inline constexpr int tunnel_overhead_bytes = 60;
+// Of packets. tunnel.sh has the first too, and the second leads through the overlay.
+inline constexpr std::uint32_t tunnel_mark = 0x1000000;
+inline constexpr std::uint32_t first_packet_mark = 0x2000000;
 // The device has it, because the kernel's loose check of sources needs some address there.
 inline constexpr char tunnel_device_address[] = "127.94.0.1";
 
@@ -37,21 +40,20 @@ struct TunnelPlan {
   std::set<std::string> encrypted;          // without a key in `keys` it is unreachable
   std::set<std::string> plaintext;
   std::map<std::string, std::string> names;  // of all but the unreachable, this one too
+  std::set<std::pair<std::uint64_t, std::uint64_t>> task_ports;  // of all machines
   bool is_listed_without_key = false;
-  std::uint64_t epoch = 0;  // of the table
 };
 
 TunnelPlan plan_tunnel(const names::core::Table& table, const TunnelOptions& options);
 
-// A new app scheduler may begin without the agents, and list them as it hears of them. Then a
-// machine that is missing has not left.
-bool may_be_incomplete(const TunnelPlan& before, const TunnelPlan& plan,
-                       const std::string& machine);
+// The agent's attribute, which the table repeats: KEY.31000-32000
+std::string tunnel_announcement(const TunnelOptions& options);
+bool changes_nodes(const names::core::Change& change);
 
 // The selectors of ip-rule(8) that lead into the tunnel, each with its preference, one on a line.
-std::string tunnel_rules(const TunnelOptions& options);
+std::string tunnel_rules(const TunnelPlan& plan);
 
-enum class Departed : std::uint8_t { stay_peers, stay_unreachable, are_forgotten };
+enum class Departed : std::uint8_t { stay_unreachable, are_forgotten };
 // An idempotent shell script. `departed`: the machines that were encrypted and are not listed.
 std::string tunnel_script(const TunnelOptions& options, const TunnelPlan& plan, Departed departed);
 std::string tunnel_removal_script();

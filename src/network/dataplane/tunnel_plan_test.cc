@@ -101,21 +101,15 @@ TEST_F(TunnelPlanTest, AnUnreachableNodeStaysAPeerUnlessItWasReplaced) {
   EXPECT_EQ(plan.keys.at("10.0.0.3"), text::to_base64(std::string(32, 'n')));
 }
 
-TEST_F(TunnelPlanTest, ANodeThatANewSchedulerLacksHasNotLeft) {
-  const TunnelPlan empty = plan_of("10.0.0.1", 'a');
-  list("a", "10.0.0.1", announced_key('a'));
-  TunnelPlan alone = plan_of("10.0.0.1", 'a');
-  list("b", "10.0.0.2", announced_key('b'));
-  const TunnelPlan both = plan_of("10.0.0.1", 'a');
-  EXPECT_TRUE(may_be_incomplete(both, empty, "10.0.0.1"));
-  EXPECT_FALSE(may_be_incomplete(both, alone, "10.0.0.1"));
-  ++alone.epoch;
-  EXPECT_TRUE(may_be_incomplete(both, alone, "10.0.0.1"));
-  EXPECT_FALSE(may_be_incomplete(alone, both, "10.0.0.1"));
+TEST_F(TunnelPlanTest, ThePortsOfOtherNodesTasksLeadIntoTheTunnel) {
+  list("b", "10.0.0.2", tunnel_announcement({"", announced_key('b'), "", {{20000, 20003}}}));
+  const TunnelPlan plan = plan_of("10.0.0.1", 'a');
+  EXPECT_THAT(plan.keys, ElementsAre(Key("10.0.0.2")));
+  EXPECT_THAT(tunnel_rules(plan), HasSubstr("pref 8482 dport 20000-20003 lookup 8488\n"));
 }
 
 TEST(TunnelRules, TheServersStayOutsideWhateverPortsTasksHave) {
-  const std::string rules = tunnel_rules({"10.0.0.1", "", "", {{0, 65535}}});
+  const std::string rules = tunnel_rules(plan_tunnel({}, {"10.0.0.1", "", "", {{0, 65535}}}));
   EXPECT_THAT(rules, HasSubstr("pref 8481 sport 2888 goto 8483\n"));
   EXPECT_THAT(rules, HasSubstr("pref 8482 dport 1-65534 lookup 8488\n"));
   EXPECT_THAT(rules, Not(HasSubstr("65535")));

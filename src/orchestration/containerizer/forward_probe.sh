@@ -8,7 +8,7 @@ forward_tables() {
   nft list chains | awk -v opened="$opened" '
     $1 == "table" { table = $2 " " $3 }
     $1 == "chain" { chain = $2 }
-    / hook forward / && table ~ /^(ip|inet) / && table !~ /^ip synod(_|$)/ &&
+    / hook forward / && table ~ /^(ip|inet) / && table !~ / synod(_|$)/ &&
       !(opened != "" && table " " chain == "ip filter FORWARD") && !seen[table]++ { print table }' |
     while read -r family table; do nft --terse --stateless list table "$family" "$table"; done
 }

@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "coordination/zkclient/connect_string.h"
+#include "network/dataplane/tunnel_plan.h"
 #include "network/names/core/subnets.h"
 #include "network/names/core/tunnel_keys.h"
 #include "network/names/window.h"
@@ -17,6 +18,7 @@
 #include "platform/ports/entropy.h"
 #include "platform/ports/sockets/link_groups.h"
 #include "server/dataplane/abandonment.h"
+#include "server/dataplane/task_networks_file.h"
 #include "server/dataplane/task_resolver.h"
 #include "server/dataplane/tunnel_key.h"
 #include "server/session/session.h"
@@ -298,7 +300,9 @@ Result<std::unique_ptr<AgentNames>> AgentNames::make(machine::Machine& machine,
     options->overlay_prefix = first.substr(0, first.rfind('.'));
   }
   add_attribute(names::core::subnet_attribute, flags.subnet, options);
-  add_attribute(names::core::tunnel_key_attribute, settings.tunnel_key, options);
+  add_attribute(names::core::tunnel_key_attribute,
+                dataplane::tunnel_announcement({"", settings.tunnel_key, "", settings.task_ports}),
+                options);
   if (!settings.resolver.empty()) {
     const std::string file = options->work_dir + "/resolv.conf";
     options->executor_environment[resolver_file_variable] = file;
@@ -316,6 +320,9 @@ Result<std::unique_ptr<AgentNames>> AgentNames::make(machine::Machine& machine,
     // Without it the master waits for its timeout.
     static_cast<void>(keep_abandoned_call(kept_in, master, call));
   };
+  if (settings.overlay) {
+    SYNOD_TRY_ASSIGN(options->keep_task_networks, task_networks_writer(machine, path));
+  }
   made->start();
   return made;
 }

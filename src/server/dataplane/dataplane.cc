@@ -34,6 +34,7 @@
 #include "server/dataplane/shared_ports.h"
 #include "server/dataplane/task_finder.h"
 #include "server/dataplane/task_logs.h"
+#include "server/dataplane/task_networks_file.h"
 #include "server/dataplane/task_resolver.h"
 #include "server/dataplane/tunnel_key.h"
 #include "server/session/session.h"
@@ -142,6 +143,7 @@ class DataplaneProcess {
   dataplane::DataplaneOptions options();
   dataplane::CoordinatorRelayOptions relay_options();
   void serve_xds();
+  void read_tasks();
   void record_peers(const dataplane::TunnelPlan& plan) const;
   dataplane::Successor successor() const;
   void retire();
@@ -208,7 +210,7 @@ Status DataplaneProcess::run() {
   lane_.after(Duration(), scope_.wrap([this, has_predecessor] {
     await_table(lane_.now() + (has_predecessor ? successor_awaits_table : Duration()));
   }));
-  machine_.on_signal(SIGHUP, [] {});
+  machine_.on_signal(SIGHUP, scope_.wrap([this] { read_tasks(); }));
   machine_.run();
   scope_.reset();
   if (dataplane_ != nullptr) {
@@ -295,6 +297,7 @@ Status DataplaneProcess::serve() {
     ports.tunnel_environment = {"SYNOD_CLUSTER=" + own.at("SYNOD_CLUSTER")};
   }
   ports.tunnel_applied = std::bind_front(&DataplaneProcess::record_peers, this);
+  ports.uid_of = uid_of_tasks_user;
   dataplane_ = std::make_unique<dataplane::Dataplane>(ports, node_->directory(), options());
   dataplane_->forward_by(machine_resolv_conf());
   port_reports_ = std::make_unique<names::PortReports>(
@@ -323,7 +326,14 @@ Status DataplaneProcess::serve() {
   if (!recorded) {
     lane_.log().warning("dataplane", "{}", recorded.error().message);
   }
+  read_tasks();  // last: from here on the agent signals this process
   return {};
+}
+
+void DataplaneProcess::read_tasks() {
+  if (auto tasks = read_task_networks(directory_); tasks && dataplane_ != nullptr) {
+    dataplane_->set_tasks(*std::move(tasks));
+  }
 }
 
 dataplane::DataplaneOptions DataplaneProcess::options() {

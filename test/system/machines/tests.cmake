@@ -12,6 +12,7 @@ synod_tests_of(test/system TESTS machines_test)
 
 synod_machines_test(power_cut 900 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/power_cut.py")
 synod_machines_test(encryption 900 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/encryption.py")
+synod_machines_test(closed_namespaces 1500 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/closed_namespaces.py")
 synod_machines_test(own_kernel 900 TIMED ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/own_kernel.py")
 set(replicated "${CMAKE_CURRENT_SOURCE_DIR}/system/replicated_volumes.py")
 synod_machines_test(replicated_failover 1200 TIMED env CHECKS=encryption,power_cut,partition ${system} ${replicated})
