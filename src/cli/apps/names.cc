@@ -196,7 +196,11 @@ std::string who_does_not_listen(Session& session, const Json& app) {
     }
     const ports::Address at{std::string(instance["address"].as_string()),
                             static_cast<std::uint16_t>(ports.front().as_int())};
-    if (why_not_reached(session, at) == ErrorCode::refused) {
+    // A secure cluster's network policy would refuse this machine, unless it is a node.
+    const bool is_admitted = !session.tls().enabled() ||
+                             std::ranges::contains(session.machine().network().local_addresses(),
+                                                   at.host, &ports::Address::host);
+    if (is_admitted && why_not_reached(session, at) == ErrorCode::refused) {
       return fmt::format(
           "nothing is listening on {}: the process must listen on the port in $PORT0",
           ports::to_string(at));
