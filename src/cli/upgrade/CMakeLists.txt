@@ -1,7 +1,7 @@
 synod_folder(cli/upgrade LINKS synod_base synod_json synod_ports synod_machine synod_access synod_http synod_zkclient
   synod_coordinator_config synod_controllers_upgrade synod_server_config synod_server_session
   synod_operations synod_server_processes synod_server_node synod_server_calls synod_cli_client synod_cli_nodes
-  synod_rights synod_services synod_services_spec synod_services_metronome
+  synod_rights synod_services synod_services_spec synod_services_metronome synod_election synod_names_core
   TEST_LINKS synod_cli)
 include("${PROJECT_SOURCE_DIR}/cmake/shell_scripts.cmake")
 synod_shell_scripts(synod_cli_upgrade tunnel_ports.sh)

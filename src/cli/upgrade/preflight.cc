@@ -7,6 +7,7 @@
 #include "cli/client/state_quotas.h"
 #include "cli/upgrade/changed_defaults.h"
 #include "cli/upgrade/namespace_limits.h"
+#include "cli/upgrade/seen_callers.h"
 #include "cli/upgrade/team_boundaries.h"
 #include "cli/upgrade/tunnel_ports.h"
 #include "orchestration/operations/gated_features.h"
@@ -69,8 +70,23 @@ std::vector<DefaultChange> changes_for_old_nodes(Session& session, const Target&
   return changes;
 }
 
+Result<AllowedCallers> callers_to_allow(Session& session, const Target& target,
+                                        const json::Value& apps) {
+  http::Request request;
+  request.target = "/synod/v1/calls?format=prometheus";
+  SYNOD_TRY_ASSIGN(const http::Response answer,
+                   call_services(session, target, std::move(request), Duration::seconds(20)));
+  if (answer.status != 200) {
+    return Error{ErrorCode::refused, message_of(answer)};
+  }
+  AllowedCallers callers = seen_callers(answer.body, apps);
+  SYNOD_TRY(add_listed_callers(read_content(allowed_callers_path).value_or(""), &callers));
+  return callers;
+}
+
 // None once every node has this release.
-Result<std::vector<DefaultChange>> changed_defaults(Session& session, const Target& target) {
+Result<std::vector<DefaultChange>> changed_defaults(Session& session, const Target& target,
+                                                    AllowedCallers* callers) {
   SYNOD_TRY_ASSIGN(
       const json::Value lowest,
       ask_master(session, target, std::string(operations::release_route) + "?all=true"));
@@ -87,6 +103,8 @@ Result<std::vector<DefaultChange>> changed_defaults(Session& session, const Targ
   }
   changes.append_range(changes_for_images(apps["apps"]));
   changes.append_range(changes_for_networks(apps["apps"]));
+  SYNOD_TRY_ASSIGN(*callers, callers_to_allow(session, target, apps["apps"]));
+  changes.append_range(changes_for_callers(*callers, apps["apps"]));
   changes.append_range(changes_for_temporary_paths(apps["apps"]));
   const json::Value quotas = read_state_quotas(session, target);
   changes.append_range(changes_for_coordinators(quotas));
@@ -108,7 +126,8 @@ Result<std::vector<DefaultChange>> changed_defaults(Session& session, const Targ
 // An earlier release shows only the end of a failed check, in 300 bytes. So the upgrade stops once
 // for each new list, and whoever repeats it accepts that list.
 Status settle_changed_defaults(Session& session, const Target& target) {
-  SYNOD_TRY_ASSIGN(const auto changes, changed_defaults(session, target));
+  AllowedCallers callers;
+  SYNOD_TRY_ASSIGN(const auto changes, changed_defaults(session, target, &callers));
   const std::string reported = "\n" + read_content(reported_path).value_or("");
   std::string list;
   for (const DefaultChange& one : changes) {
@@ -127,7 +146,7 @@ Status settle_changed_defaults(Session& session, const Target& target) {
     SYNOD_TRY(one.explicit_setting ? ask_scheduler(session, target, *one.explicit_setting)
                                    : json::Value());
   }
-  return {};
+  return store_allowed_callers(session, target, callers);
 }
 
 bool has_leading_master(Session& session, const Target& target) {
@@ -191,7 +210,8 @@ Status check_node_releases(Session& session, const Target& target) {
 
 Status print_changed_defaults(Session& session, const Target& target) {
   SYNOD_TRY(check_node_releases(session, target));
-  SYNOD_TRY_ASSIGN(const auto changes, changed_defaults(session, target));
+  AllowedCallers callers;
+  SYNOD_TRY_ASSIGN(const auto changes, changed_defaults(session, target, &callers));
   for (const DefaultChange& one : changes) {
     stdio::println(" {}", one.text);
   }
