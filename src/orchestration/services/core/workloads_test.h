@@ -249,6 +249,7 @@ class Workloads : public testing::Test {
   void report(const std::string& id, const std::string& uuid) {
     const Task& task = tasks_.at(id);
     Update update{now_, id, task.agent, TaskState::running, uuid, "", "", wall()};
+    update.volumes = task.volumes;
     if (away_.contains(task.agent)) {
       update.state = TaskState::lost;
       update.agent_gone = true;
@@ -260,7 +261,6 @@ class Workloads : public testing::Test {
     } else if (task.command != "sick") {
       update.healthy = true;
     }
-    update.volumes = task.volumes;
     step(update);
   }
 
