@@ -136,7 +136,7 @@ def no_rollback_returns_to_the_older_data(rig):
     write(rig, 'shop/back', 'one')
     rig.apply(after, user='ann')
     write(rig, 'shop/back', 'two')
-    has(rig.synod('rollback shop/back', code=2, user='ann'), 'would return to the older data')
+    has(rig.synod('rollback shop/back', code=2, user='ann'), 'newer has newer data for /data')
     holds(rig, 'shop/back', 'two')
     advice = rejection_of(rig, before).split('`')[1]
     rig.synod(f'delete shop/back; {advice}', user='ann')
@@ -146,19 +146,32 @@ def no_rollback_returns_to_the_older_data(rig):
     rig.apply(after, user='ann')
     holds(rig, 'shop/back', 'three')
     write(rig, 'shop/back', 'four')
-    # Only the node knows of that edit once the app is deleted.
     rig.synod('delete shop/back')
-    rig.laptop.write('/srv/back.json', json.dumps(before))
-    rig.laptop.attempt('timeout 3 synod apply /srv/back.json')
-    explains(rig, 'shop/back', 'the volume newer has newer data for /data')
+    has(rejection_of(rig, before), 'newer has newer data for /data')
     rig.apply(after, user='ann')
     holds(rig, 'shop/back', 'four')
     former = next(row for row in rows_of(rig, 'shop/back') if '.anonymous.' in row['name'])
     has(rig.synod(f'volume rm {former["name"]} --agent {former["agent"]} --yes', code=1), 'Stop the app')
     rig.synod(f'delete shop/back; synod volume move newer {other_than(former["agent"])}')
-    rig.laptop.attempt('timeout 3 synod apply /srv/back.json')
-    explains(rig, 'shop/back', 'the volume newer has newer data for /data')
-    rig.synod('delete shop/back')
+    has(rejection_of(rig, before), 'newer has newer data for /data')
+
+
+def no_rollback_starts_empty(rig):
+    small = {'cpus': 0.05, 'mem': 64}
+    before = store('/shop/gone', **small)
+    rig.apply(before, user='ann')
+    write(rig, 'shop/gone', 'one')
+    [former] = rows_of(rig, 'shop/gone')
+    rig.apply(named('only:/data', '/shop/gone', **small), user='ann')
+    write(rig, 'shop/gone', 'two')
+    rig.synod(f'stop shop/gone; synod volume rm {former["name"]} --agent {former["agent"]} --yes')
+    rig.synod(f'start shop/gone; synod volume move shop/gone {other_than(former["agent"])}')
+    demand([row['name'] for row in rows_of(rig, 'shop/gone')] == ['only'], rig.synod('volume ls'))
+    has(rig.synod('rollback shop/gone', code=2, user='ann'), 'only has newer data for /data')
+    holds(rig, 'shop/gone', 'two')
+    rig.synod(f'delete shop/gone; {rejection_of(rig, before).split("`")[1]}', user='ann')
+    rig.apply(before, user='ann')
+    rig.synod('delete shop/gone')
 
 
 def a_version_that_never_started_is_rolled_back(rig):
@@ -217,8 +230,42 @@ def no_rollback_leaves_a_host_path(rig):
     write(rig, 'shop/hand', 'one', '/data/f /new/f')
     rig.apply(mounted('/data'))
     write(rig, 'shop/hand', 'two')
-    has(rig.synod('rollback shop/hand', code=2), 'would return to the older data')
+    said = ' '.join(rig.synod('rollback shop/hand', code=2).split())
+    has(said, '/srv/hand has newer data for /data')
+    for node in rig.nodes:
+        node.shell('rm -f /srv/hand/f')
+    rig.synod(f'delete shop/hand; {said.split("`")[1]}')
+    rig.apply(mounted('/new'))
+    holds(rig, 'shop/hand', 'one')
     rig.synod('delete shop/hand')
+
+
+def no_refusal_costs_a_task(rig):
+    """The catalog has no record of these mounts, or they lie above the VOLUME."""
+    def version(name, volumes, at):
+        app = store(name, 'store:deep', cpus=0.05, mem=64, labels={'storage.shared': 'true'})
+        app['container']['volumes'] = [{**one, 'containerPath': one.get('containerPath', at)} for one in volumes]
+        return app
+    rig.synod('acl limit /shop host_paths+=/srv/nas:own')
+    shared = [{'hostPath': '/srv/nas', 'mode': 'RW'}]
+    persistent = [{'containerPath': 'own', 'mode': 'RW', 'persistent': {'size': 10}}, {'hostPath': 'own', 'mode': 'RW'}]
+    for name, volumes, at in ('shop/kept', persistent, '/lib/db/data/'), ('shop/nas', shared, '/lib/db'):
+        before = version(f'/{name}', volumes, '/new')
+        rig.apply(before)
+        write(rig, name, 'one', '/lib/db/data/f /new/f')
+        rig.apply(version(f'/{name}', volumes, at))
+        write(rig, name, 'two', f'{at}/f')
+        has(rig.synod(f'rollback {name}', code=2), 'has newer data for /lib/db')
+        holds(rig, name, 'two', f'{at}/f')
+        rig.synod(f'delete --wipe {name}')
+    # Only the node knows of that path once the app is deleted.
+    rig.laptop.write('/srv/nas.json', json.dumps(before))
+    rig.laptop.attempt('timeout 3 synod apply /srv/nas.json')
+    explains(rig, 'shop/nas', '/srv/nas has newer data for /lib/db/data')
+    for node in rig.nodes:
+        node.shell('rm -f /srv/nas/f')
+    holds(rig, 'shop/nas', 'one', '/lib/db/data/f')
+    rig.synod('delete shop/nas')
 
 
 def no_empty_mount_hides_it(rig):
@@ -352,8 +399,9 @@ def test(rig, check):
     rig.up(control=1, workers=1)
     for part in (it_outlives_every_change, it_moves_with_its_app, its_backup_fits_other_instances,
                  it_is_removed_with_its_app, a_named_volume_takes_over_its_data, no_empty_mount_hides_it,
-                 no_rollback_returns_to_the_older_data, a_shared_volume_hides_no_data,
+                 no_rollback_returns_to_the_older_data, no_rollback_starts_empty, a_shared_volume_hides_no_data,
                  a_version_that_never_started_is_rolled_back, no_rollback_leaves_a_host_path,
+                 no_refusal_costs_a_task,
                  a_service_waits_for_it, a_pod_keeps_its_data,
                  caches_and_runs_leave_nothing, interchangeable_instances_write_only_caches, a_late_mount_is_awaited,
                  replicas_wait_for_their_host_paths, all_data_is_listed):

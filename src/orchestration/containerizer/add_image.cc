@@ -394,10 +394,15 @@ std::string used_images(const ImageFiles& image, const Plan& plan) {
 }
 
 std::string prepared_mounts(const Options& options, const ImageFiles& image,
-                            const Container& container, const PreparationPlace& place) {
+                            const PreparationPlace& place, Plan& plan) {
+  const Container& container = *plan.container;
   const json::Value whole = json::parse(image.config).value_or(json::Value());
   const ReplacedVolumes replaced =
       replaced_volumes(options, whole["config"]["Volumes"], place.volumes, container);
+  for (const std::string& name : replaced.hidden) {
+    std::string& report = plan.process.env["SYNOD_KEPT_VOLUMES"];
+    report += (report.empty() ? "" : ",") + name;
+  }
   return replaced.before_filling + preparation(container, place) + replaced.after_mounting;
 }
 
@@ -493,7 +498,7 @@ Status add_image(const Options& options, const Request& request, const ImageFile
   const PreparationPlace place{request.key.container_id, options.work_dir, plan.sandbox,
                                options.program, volumes};
   const std::string text = required + shared_name_files(plan) +
-                           prepared_mounts(options, image, container, place) + for_userns +
+                           prepared_mounts(options, image, place, plan) + for_userns +
                            apparmor_lines(host, container);
   if (!text.empty()) {
     plan.files.push_back({directory + "/prepare", text});

@@ -1,6 +1,7 @@
 #include "orchestration/volumes/catalog.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "platform/base/check.h"
@@ -38,6 +39,16 @@ State state_on_return(const Volume& lost) {
 // Synod never deletes a project's directory.
 bool is_forbidden_deletion(const Volume& volume) {
   return volume.kind == Kind::directory && volume.state == State::deleting;
+}
+
+// It has no files, and says that a mount of its app has replaced an image's VOLUME
+// (services/core/storage/replaced_volumes.h). That matters while the app has any data.
+bool is_needed_placeholder(const Volume& volume, const std::map<Key, Volume>& all) {
+  return volume.kind == Kind::anonymous && !volume.is_written &&
+         std::ranges::any_of(all | std::views::values, [&volume](const Volume& one) {
+           return (one.is_live() || one.state == State::lost) &&
+                  std::ranges::contains(one.users, volume.owner.name, app_of);
+         });
 }
 
 }  // namespace
@@ -222,7 +233,7 @@ void Catalog::on(const Listed& listed) {
   for (const Volume* known : on_node(listed.node.id)) {
     const bool is_missed = known->state == State::current && !known->users.empty();
     if (!settled.contains(known->name) && known->kind != Kind::directory &&
-        known->state != State::creating && !is_missed) {
+        known->state != State::creating && !is_missed && !is_needed_placeholder(*known, volumes_)) {
       erase(known->key());
     }
   }

@@ -10,6 +10,7 @@
 #include "orchestration/containerizer/shares/mounting.h"
 #include "orchestration/containerizer/shell_word.h"
 #include "orchestration/containerizer/volumes/replaced_volumes.sh.h"
+#include "platform/base/checksum.h"
 
 namespace synod::containerizer {
 namespace {
@@ -73,6 +74,10 @@ ReplacedVolumes replaced_volumes(const Options& options, const json::Value& decl
       lines.before_filling += line + (mount.is_filled && *innermost == path ? " copy\n" : "\n");
     }
     lines.after_mounting += line + " mounted\n";
+    if (*innermost != path) {
+      lines.hidden.push_back(
+          fmt::format("_{:08x}.{}", crc32c(0, *innermost), labels.anonymous_name(path)));
+    }
   }
   if (!lines.after_mounting.empty()) {
     const auto node = options.node_facts.find("node.hostname");

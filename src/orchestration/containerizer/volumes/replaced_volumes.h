@@ -6,6 +6,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "orchestration/containerizer/plan.h"
 #include "orchestration/mesos/volume_labels.h"
@@ -17,6 +18,9 @@ namespace synod::containerizer {
 struct ReplacedVolumes {
   std::string before_filling;
   std::string after_mounting;
+  // For the task's report: each VOLUME that lies below a mount. The scheduler knows only the
+  // checksums of their paths.
+  std::vector<std::string> hidden;
 };
 
 // `declared`: the Volumes of the image's configuration.

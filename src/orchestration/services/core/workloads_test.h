@@ -208,9 +208,10 @@ class Workloads : public testing::Test {
   std::map<std::string, volumes::Volume> volumes_;  // as stored
   volumes::Stored next_catalog_;
   std::function<void(const App&, const TaskLaunch&, const std::string& agent)> on_launch_;
-  std::set<std::string> images_with_volume_;  // by App::container
-  std::set<std::string> unfit_;               // agents on which launches fail
-  bool tells_lease_ages_ = false;             // which a master of 0.6.0 does not
+  std::set<std::string> images_with_volume_;    // by App::container
+  std::set<std::string> unfit_;                 // agents on which launches fail
+  std::map<std::string, std::string> reports_;  // by App::container, what its tasks say of volumes
+  bool tells_lease_ages_ = false;               // which a master of 0.6.0 does not
 
  private:
   struct Task {
@@ -271,6 +272,8 @@ class Workloads : public testing::Test {
         tasks_[task.task_id] = {name, launch.app.command, accept.agent_id, task, now_};
         if (images_with_volume_.contains(launch.app.container)) {
           tasks_[task.task_id].volumes = {as_word(task.name) + ".anonymous.data"};
+        } else if (reports_.contains(launch.app.container)) {
+          tasks_[task.task_id].volumes = {reports_.at(launch.app.container)};
         }
         launches_[name].push_back(task);
         if (on_launch_) {

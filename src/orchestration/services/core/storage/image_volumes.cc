@@ -5,6 +5,7 @@
 #include "orchestration/services/core/eviction/at_most_once.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/storage/bindings.h"
+#include "orchestration/services/core/storage/replaced_volumes.h"
 #include "orchestration/services/core/storage/replicated.h"
 #include "platform/base/text/data_paths.h"
 
@@ -128,6 +129,7 @@ void confirm_image_volumes(const Core& core, Core::Entry& entry, Instance& insta
   if (!has_image(app)) {
     return;
   }
+  record_replaced_volumes(entry, instance, names, catalog);
   const volumes::User user = holder_of(app, instance.index);
   for (const auto* one : names.empty() && keeps_image_volumes(app) ? catalog.anonymous_of(user.name)
                                                                    : volumes::Catalog::Found()) {

@@ -3,11 +3,16 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <ranges>
 
+#include "orchestration/services/core/names.h"
+#include "orchestration/services/core/storage/bindings.h"
 #include "orchestration/services/core/storage/image_volumes.h"
 #include "orchestration/services/core/storage/replicated.h"
 #include "platform/base/checksum.h"
+#include "platform/base/text/data_paths.h"
+#include "platform/json/value.h"
 
 namespace synod::services::core {
 namespace {
@@ -21,28 +26,53 @@ volumes::Catalog::Found image_volumes_at(const Core& core, const App& app,
   return found;
 }
 
-bool has_mount_over(const App& app, const std::string& target) {
-  const auto covers = [&target](const std::string& one) {
-    return (target + "/").starts_with(one + "/");
-  };
-  return std::ranges::any_of(app.claims, [&covers](const volumes::Claim& claim) {
-    return claim.kind != volumes::Kind::anonymous && std::ranges::any_of(claim.targets, covers);
-  });
-}
+struct Mount {
+  std::string name;
+  std::string target;  // in the container
+  volumes::Kind kind = volumes::Kind::named;
+  bool writes = true;
 
-using Mount = std::pair<const volumes::Claim*, std::string>;  // with its path in the container
+  bool is(const Mount& other) const { return name == other.name && target == other.target; }
+};
 
-// Those that `app` writes to where `other` has none.
-std::vector<Mount> mounts_only_of(const App& app, const App& other) {
+// Those that may hide an image's VOLUME.
+std::vector<Mount> mounts_of(const App& app) {
   std::vector<Mount> mounts;
   for (const volumes::Claim& claim : app.claims) {
     for (const std::string& target : claim.targets) {
-      if (claim.writes && !has_mount_over(other, target)) {
-        mounts.emplace_back(&claim, target);
+      if (claim.kind != volumes::Kind::anonymous) {
+        mounts.push_back({claim.kind == volumes::Kind::share ? "its network volume" : claim.name,
+                          target, claim.kind, claim.writes});
       }
     }
   }
+  const auto container = json::parse(app.volumes.empty() ? "{}" : app.container).value_or({});
+  for (const json::Value& one : container["volumes"].items()) {
+    const std::string_view source = one["hostPath"].as_string();
+    const std::string_view target = one["containerPath"].as_string();
+    if (std::ranges::contains(app.volumes, source.substr(0, source.find('/')), &Volume::path)) {
+      mounts.push_back({"its persistent volume",
+                        std::string(target.substr(0, target.find_last_not_of('/') + 1)),
+                        volumes::Kind::persistent, one["mode"].as_string() != "RO"});
+    }
+  }
   return mounts;
+}
+
+bool is_covered(const std::vector<Mount>& mounts, const std::string& path) {
+  return std::ranges::any_of(
+      mounts, [&path](const Mount& one) { return (path + "/").starts_with(one.target + "/"); });
+}
+
+// The user of an app's placeholders, so that no instance takes them for its volumes.
+std::string placeholder_user(const App& app) { return "replaced:" + app.name; }
+
+// Its name is "APP:SOURCE:TARGET".
+Mount mount_of(const volumes::Volume* placeholder) {
+  const std::string& name = placeholder->name;
+  const std::size_t source = name.find(':') + 1;
+  const std::size_t end = name.rfind(":/");
+  return {name.substr(source, end - source), name.substr(end + 1)};
 }
 
 bool has_written_to(const Core& core, const App& app, const std::string& name) {
@@ -118,18 +148,27 @@ std::string why_is_no_copy(const Core& core, const App& app, const std::string& 
   return "";
 }
 
-std::string why_is_older(const Core& core, const App& app, const volumes::Claim& claim,
-                         const std::string& target) {
-  const std::string node = node_with_data(core, app, claim.name);
-  if (node.empty() || image_volumes_at(core, app, target).empty()) {
+std::string why_is_older(const Core& core, const App& app, const App& before, const Mount& mount) {
+  const bool is_mounted =
+      std::ranges::any_of(mounts_of(before), std::bind_front(&Mount::is, mount));
+  const auto reason = [&](const std::string& removal) {
+    return fmt::format(
+        "/{} would start on its image's VOLUME, although {} has newer data for {}. Keep that "
+        "mount. To discard the newer data, delete the app and {}. If it is only a cache, add the "
+        "label {}=disposable",
+        app.name, mount.name, mount.target, removal, text::image_volumes_label);
+  };
+  // Its node may refuse the start, but would do so after the running task has been stopped.
+  if (is_mounted &&
+      !std::ranges::contains(recorded_claims(before), mount.name, &volumes::Claim::name)) {
+    return reason("empty " + mount.name);
+  }
+  const std::string node = node_with_data(core, app, mount.name);
+  if (node.empty() || (!is_mounted && !has_written_to(core, app, mount.name))) {
     return "";
   }
-  return fmt::format(
-      "/{} would return to the older data in its image's VOLUME {}, which {} has replaced. Keep "
-      "that mount. To discard the newer data, delete the app and {}",
-      app.name, target, claim.name,
-      claim.kind == volumes::Kind::named ? removal_of(claim.name, node)
-                                         : "empty that directory on " + node);
+  return reason((mount.name.starts_with('/') ? "empty that directory, then " : "") +
+                removal_of(mount.name, node));
 }
 
 }  // namespace
@@ -139,26 +178,80 @@ bool is_volume_at(std::string_view name, const std::string& target) {
   return name.ends_with(fmt::format("-{:08x}", crc32c(0, target)));
 }
 
+void record_replaced_volumes(const Core::Entry& entry, const Instance& instance,
+                             const std::vector<std::string>& reported, volumes::Catalog& catalog) {
+  const App& app = Core::ran(entry, instance);
+  const volumes::Catalog::Found formers = catalog.anonymous_of(holder_of(app, instance.index).name);
+  const volumes::Catalog::Found placeholders = catalog.anonymous_of(placeholder_user(app));
+  if (formers.empty() && placeholders.empty()) {
+    return;
+  }
+  std::vector<Mount> mounts = mounts_of(app);
+  std::erase_if(mounts, [&](const Mount& mount) {
+    // A VOLUME below the mount is reported by containerizer/volumes/replaced_volumes.cc.
+    const auto is_hidden = [&](const volumes::Volume* one) {
+      const std::string below = fmt::format("_{:08x}.{}", crc32c(0, mount.target), one->name);
+      return one->is_live() &&
+             (is_volume_at(one->name, mount.target) || std::ranges::contains(reported, below));
+    };
+    const auto was_there = [&](const auto* one) { return mount_of(one).target == mount.target; };
+    return !mount.writes || !(std::ranges::any_of(formers, is_hidden) ||
+                              std::ranges::any_of(placeholders, was_there));
+  });
+  for (const volumes::Volume* one : placeholders) {
+    if (app.version == entry.app.version &&
+        std::ranges::none_of(mounts, std::bind_front(&Mount::is, mount_of(one)))) {
+      catalog.apply(volumes::Marked{one->key(), std::nullopt});
+    }
+  }
+  for (const Mount& mount : mounts) {
+    const volumes::Volume placeholder{
+        .kind = volumes::Kind::anonymous,
+        .name = fmt::format("{}:{}:{}", as_word(app.name), mount.name, mount.target),
+        .name_space = volume_namespace_of(app),
+        .owner = {volumes::Owner::Kind::app, app.name},
+        .node = {instance.agent_id, instance.agent_name},
+        .is_written = false,
+        .users = {placeholder_user(app)}};
+    if (catalog.find(placeholder.key()) == nullptr) {
+      catalog.apply(volumes::Placed{placeholder});
+      catalog.apply(volumes::Marked{placeholder.key(), volumes::State::set_aside});
+    }
+  }
+}
+
 std::string why_leaves_newest_data(const Core& core, const App& app,
                                    std::span<const App> together) {
-  if (!keeps_image_volumes(app) || core.volumes().anonymous_of_app(app.name).empty()) {
+  auto replacing = core.volumes().anonymous_of(placeholder_user(app)) |
+                   std::views::transform(mount_of) | std::ranges::to<std::vector>();
+  if (!keeps_image_volumes(app) ||
+      (replacing.empty() && core.volumes().anonymous_of_app(app.name).empty())) {
     return "";
   }
   const auto known = core.apps().find(app.name);
+  const bool exists = known != core.apps().end() && !known->second.removed;
   const App deleted;
-  const App& before =
-      known == core.apps().end() || known->second.removed ? deleted : known->second.app;
-  for (const auto& [claim, target] : mounts_only_of(app, before)) {
-    if (claim->kind != volumes::Kind::named) {
-      continue;
-    }
-    if (std::string why = why_is_no_copy(core, app, claim->name, target, together); !why.empty()) {
-      return why;
+  const App& before = exists ? known->second.app : deleted;
+  const std::vector<Mount> present = mounts_of(before);
+  const std::vector<Mount> wanted = mounts_of(app);
+  for (const Mount& one : wanted) {
+    if (one.kind == volumes::Kind::named && one.writes && !is_covered(present, one.target)) {
+      if (std::string why = why_is_no_copy(core, app, one.name, one.target, together);
+          !why.empty()) {
+        return why;
+      }
     }
   }
-  for (const auto& [claim, target] : mounts_only_of(before, app)) {
-    if (std::string why = why_is_older(core, app, *claim, target); !why.empty()) {
-      return why;
+  // A restore or an import may have filled it before any task has run.
+  std::ranges::copy_if(present, std::back_inserter(replacing), [&](const Mount& one) {
+    return one.writes && !image_volumes_at(core, app, one.target).empty() &&
+           !node_with_data(core, app, one.name).empty();
+  });
+  for (const Mount& one : replacing) {
+    if (!is_covered(wanted, one.target) && (!exists || is_covered(present, one.target))) {
+      if (std::string why = why_is_older(core, app, before, one); !why.empty()) {
+        return why;
+      }
     }
   }
   return "";
