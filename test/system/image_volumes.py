@@ -240,6 +240,26 @@ def no_rollback_leaves_a_host_path(rig):
     rig.synod('delete shop/hand')
 
 
+def an_unused_host_path_is_left(rig):
+    """It has other files than the VOLUME from the start."""
+    before = store('/shop/idle', cpus=0.05, mem=64)
+    after = store('/shop/idle', cpus=0.05, mem=64)
+    after['container']['volumes'] = [{'hostPath': '/srv/idle', 'containerPath': '/data', 'mode': 'RW'}]
+    rig.synod('acl limit /shop host_paths+=/srv/idle:own')
+    for node in rig.nodes:
+        node.shell('mkdir /srv/idle; echo other >/srv/idle/f')
+    rig.apply(before)
+    write(rig, 'shop/idle', 'one')
+    rig.laptop.write('/srv/idle.json', json.dumps({**after, 'cmd': None, 'args': ['/no/such']}))
+    rig.laptop.attempt('timeout 3 synod apply /srv/idle.json')
+    explains(rig, 'shop/idle', '/no/such')
+    rig.synod('rollback shop/idle')
+    holds(rig, 'shop/idle', 'one')
+    rig.apply(after)
+    holds(rig, 'shop/idle', 'other')
+    rig.synod('delete shop/idle')
+
+
 def no_refusal_costs_a_task(rig):
     """The catalog has no record of these mounts, or they lie above the VOLUME."""
     def version(name, volumes, at):
@@ -401,7 +421,7 @@ def test(rig, check):
                  it_is_removed_with_its_app, a_named_volume_takes_over_its_data, no_empty_mount_hides_it,
                  no_rollback_returns_to_the_older_data, no_rollback_starts_empty, a_shared_volume_hides_no_data,
                  a_version_that_never_started_is_rolled_back, no_rollback_leaves_a_host_path,
-                 no_refusal_costs_a_task,
+                 an_unused_host_path_is_left, no_refusal_costs_a_task,
                  a_service_waits_for_it, a_pod_keeps_its_data,
                  caches_and_runs_leave_nothing, interchangeable_instances_write_only_caches, a_late_mount_is_awaited,
                  replicas_wait_for_their_host_paths, all_data_is_listed):
