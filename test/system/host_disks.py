@@ -174,13 +174,33 @@ def no_disk_that_was_set_aside_is_awaited(rig):
     holds(rig, 'shop/deep', 'one', file)
 
 
+def one_command_gives_up_lost_disks(rig):
+    """The refusal names every disk that the command gives up."""
+    rig.synod('acl limit /shop host_paths+=/srv/lost:own')
+    rig[2].shell('mkdir -p /srv/top/a /srv/top/b /srv/a /srv/b /srv/lost; chmod -R 777 /srv/top /srv/a /srv/b; '
+                 'mount --bind --make-private /srv/top /srv/lost; '
+                 'mount --bind /srv/a /srv/lost/a; mount --bind /srv/b /srv/lost/b')
+    rig.apply(on('h2', with_host_path('/shop/lost', '/srv/lost', cpus=0.05, mem=64)))
+    rig.synod('stop shop/lost')
+    rig[2].shell('umount -R /srv/lost')
+    rig.laptop.attempt('timeout 3 synod start shop/lost')
+    explains(rig, 'shop/lost', 'is not mounted')
+    said = ' '.join(rig.laptop.attempt('synod explain shop/lost').stdout.split())
+    has(said, 'Also missing: /srv/lost/a /srv/lost/b.')
+    rig[2].shell(re.search(r"`(rm( '[^' ]+')+)`", said)[1])
+    write(rig, 'shop/lost', 'one')
+    rig.synod('restart shop/lost')
+    holds(rig, 'shop/lost', 'one')
+
+
 def test(rig, check):
     rig.up(control=1, workers=1)
     set_up(rig)
     for part in (it_is_not_restored, the_bare_directory_is_not_backed_up, a_disk_within_a_disk_is_not_torn,
                  a_swap_that_fails_is_undone, a_file_of_the_task_is_no_copy, it_is_not_moved,
                  a_new_app_is_not_kept_from_it, no_former_disk_hides_restored_files,
-                 no_disk_of_a_moves_target_hides_it, no_disk_that_was_set_aside_is_awaited):
+                 no_disk_of_a_moves_target_hides_it, no_disk_that_was_set_aside_is_awaited,
+                 one_command_gives_up_lost_disks):
         check(part.__name__.replace('_', ' '), part, rig)
 
 

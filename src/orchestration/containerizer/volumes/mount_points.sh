@@ -32,13 +32,18 @@ note_mount() {
 
 note_first_mount() { [ -s "$2" ] || [ -s "$2.below" ] || note_mount "$1" "$2"; }
 
+# The refusal names all that its command gives up: another disk may only be late.
 require_mount() {
+  first='' others='' notes=''
   for note in "$2" "$2.below"; do
     [ ! -s "$note" ] || while IFS= read -r point; do
-      mountpoint -q -- "$point" ||
-        refuse "$point is not mounted, and has the data of the host path $1. If the data has moved for good, delete $note on this node"
+      mountpoint -q -- "$point" && continue
+      if [ -z "$first" ]; then first=$point; else others="$others $point"; fi
+      notes="${notes%" '$note'"} '$note'"
     done <"$note"
   done
+  [ -z "$first" ] ||
+    refuse "$first is not mounted, and has the data of the host path $1.${others:+ Also missing:$others.} If the data has moved for good, run on this node: \`rm$notes\`"
   [ ! -s "$2.former" ] || while IFS= read -r point; do
     ! mountpoint -q -- "$point" ||
       refuse "$point is mounted over restored files of the host path $1. Unmount it. If it has the files to use, delete $2.former on this node"
