@@ -19,6 +19,14 @@ constexpr char label_advice[] =
     "For logs and caches add the label storage.shared=disposable, and for a shared file system "
     "storage.shared=true";
 
+// Agents of the previous release took a bare mount point for the data.
+std::string waits_for_disks(std::string_view path) {
+  return fmt::format(
+      "no task will start while a file system that was mounted at, above or within {} is missing. "
+      "If those come and go, add the label storage.shared=disposable",
+      path);
+}
+
 // As Flags::given() has them.
 std::map<std::string, std::string> flags_in(const std::string& settings, const char* variable) {
   std::map<std::string, std::string> given;
@@ -77,6 +85,10 @@ std::vector<DefaultChange> changes_for_app(const json::Value& app) {
                       "backup.mode=off",
                       claim.name));
     }
+    if (claim.writes && text::may_hold_data(claim.name) && !read->container.empty() &&
+        app["labels"][text::shared_paths_label].as_string() != text::disposable_paths) {
+      add(waits_for_disks(claim.name));
+    }
   }
   // Only agents read images.
   if (!read->container.empty() && read->user.empty() &&
@@ -128,12 +140,17 @@ std::vector<DefaultChange> changes_for_job(const json::Value& job) {
   std::vector<DefaultChange> changes;
   const std::string_view id = job["id"].as_string();
   for (const json::Value& volume : job["run"]["volumes"].items()) {
-    if (const std::string_view path = volume["hostPath"].as_string();
-        volume["mode"].as_string() != "RO" && text::may_hold_data(path) &&
-        !text::may_leave_paths(job["labels"][text::shared_paths_label].as_string())) {
+    const std::string_view path = volume["hostPath"].as_string();
+    const std::string_view shared = job["labels"][text::shared_paths_label].as_string();
+    if (volume["mode"].as_string() == "RO" || !text::may_hold_data(path) ||
+        shared == text::disposable_paths) {
+      continue;
+    }
+    if (!text::may_leave_paths(shared)) {
       changes.push_back({fmt::format("job {}: its runs will stay on the node of its {}. {}", id,
                                      path, label_advice)});
     }
+    changes.push_back({fmt::format("job {}: {}", id, waits_for_disks(path))});
   }
   for (const json::Value& schedule : job["schedules"].items()) {
     std::string cron(text::trim(schedule["cron"].as_string()));

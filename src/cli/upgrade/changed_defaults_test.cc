@@ -29,8 +29,12 @@ TEST(ChangedDefaults, NameTheAppsThatWillBehaveDifferentlyAndNoOthers) {
   EXPECT_THAT(texts_for_app(""), IsEmpty());
   EXPECT_THAT(texts_for_app(mounts("RO")), IsEmpty());
   EXPECT_THAT(texts_for_app(mounts("RW")),
-              ElementsAre(HasSubstr("without its /srv/db"), HasSubstr("backup.mode=off")));
-  EXPECT_THAT(texts_for_app(mounts("RW") + R"(,"labels":{"storage.shared":"true"})"), IsEmpty());
+              ElementsAre(HasSubstr("without its /srv/db"), HasSubstr("backup.mode=off"),
+                          HasSubstr("within /srv/db is missing")));
+  EXPECT_THAT(texts_for_app(mounts("RW") + R"(,"labels":{"storage.shared":"true"})"),
+              ElementsAre(HasSubstr("within /srv/db is missing")));
+  EXPECT_THAT(texts_for_app(mounts("RW") + R"(,"labels":{"storage.shared":"disposable"})"),
+              IsEmpty());
   EXPECT_THAT(texts_for_app(mounts("RO").substr(mounts("RO").find(R"(,"container")"))),
               ElementsAre(HasSubstr("its image's USER")));
   EXPECT_THAT(texts_for_app(scales), ElementsAre(HasSubstr("memoryPercent")));
@@ -54,6 +58,18 @@ TEST(ChangedDefaults, OneRowStandsForAllImages) {
   EXPECT_EQ(rows(R"({"cmd":"x"})"), 0U);
   EXPECT_EQ(rows(image + "}"), 1U);
   EXPECT_EQ(rows(image + R"(,"labels":{"storage.image_volumes":"disposable"}})"), 0U);
+}
+
+TEST(ChangedDefaults, AJobWaitsForTheDisksOfItsHostPath) {
+  const auto changes = [](const std::string& shared) {
+    return changes_for_job(*json::parse(
+        R"({"id":"a","run":{"docker":{"image":"a"},"volumes":[{"hostPath":"/mnt","mode":"RW"}]},)"
+        R"("labels":{"storage.shared":")" +
+        shared + R"("}})"));
+  };
+  EXPECT_THAT(changes("true"), ElementsAre(testing::Field(&DefaultChange::text,
+                                                          HasSubstr("within /mnt is missing"))));
+  EXPECT_THAT(changes("disposable"), IsEmpty());
 }
 
 TEST(ChangedDefaults, AScheduleKeepsItsMeaning) {
