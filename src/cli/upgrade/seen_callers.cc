@@ -116,7 +116,8 @@ std::vector<DefaultChange> changes_for_callers(const AllowedCallers& callers,
     changes.push_back({fmt::format(
         "tasks will refuse other namespaces, and machines that are no nodes, except at published "
         "ports. Calls that were counted at virtual IPs stay allowed. Write all others into {}, "
-        "such as `/shop 10.1.0.7` for a load balancer (docs/network-policy.md)",
+        "such as `/shop 10.1.0.7` for a load balancer. A cloud's metadata service will need the "
+        "limit reaches (docs/network-policy.md)",
         allowed_callers_path)});
   }
   for (const auto& [target, rules] : callers) {

@@ -126,7 +126,7 @@ def the_preflight_halts(rig, package):
     rig.synod('acl limit /shop host_paths+=/srv/logs')
     rig.apply({'id': '/shop/logger', 'cmd': 'sleep 600', 'instances': 0, 'container': {
         'docker': {'image': 'busybox'}, 'volumes': [{'hostPath': '/srv/logs', 'containerPath': '/logs'}]}})
-    halts('preflight.txt', '(7)')
+    halts('preflight.txt', '(8)')
     listed = rig[1].read('/var/lib/synod/preflight.txt')
     checked = rig.laptop.shell(f'dpkg-deb -x {package} new; new/usr/bin/synod cluster upgrade --check')
     demand(all(word in listed for word in ('/shop/logger', 'unlucky', 'USER', 'VOLUME', 'is missing')), listed)
