@@ -85,10 +85,10 @@ class Test:
         return self.switch.visit(1, does)
 
     def app(self, name, port, **mapping):
-        """With `port` published, and port + 31000 mapped for the cluster."""
+        """With `port` published, and port + 31000 mapped for the cluster and the clients."""
         return app_file(self.machines.directory, {
             'id': name, 'args': ['perl', '/server', name], 'cpus': 0.05, 'mem': 64, 'taskKillGracePeriodSeconds': 0,
-            'networks': [{'mode': 'container/bridge'}],
+            'networks': [{'mode': 'container/bridge'}], 'allowFrom': [f'10.0.0.0/24:{port + 31000}'],
             'container': {'type': 'DOCKER', 'docker': {'image': self.layout}, 'portMappings': [
                 {'containerPort': 80, 'hostPort': port, 'publish': True, 'protocol': 'udp,tcp', **mapping},
                 {'containerPort': 80, 'hostPort': port + 31000}]}})
