@@ -38,7 +38,8 @@ def play(machines):
             machines.add(number, 'control')
         wait_for('its list', lambda: works(lambda: '10.0.0.3' in (work_dir / 'coordinators').read_text()))
     machines.on(2, 'apply', '--dir', machines.folder(2), app_file(machines.directory, server_app(
-        'web', 1, labels={'ingress': 'web'}, constraints=[['hostname', 'IS', '10.0.0.2']])))
+        'web', 1, labels={'ingress': 'web'}, constraints=[['hostname', 'IS', '10.0.0.2']],
+        allowFrom=['10.0.0.0/24'])))  # this ingress is on no node
     machines.on(1, 'down', '--dir', machines.folder(1))
     with running(ingress):
         wait_for('the new app', lambda: works(lambda: request('127.0.0.1:8000', 'GET', '/', Host='web')[0] == 200),

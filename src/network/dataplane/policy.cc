@@ -112,7 +112,7 @@ void Policy::read_denials() {
     return;
   }
   listing_ = std::make_unique<Command>(
-      lane_, processes_, nft_from_input(), policy_listing,
+      lane_, processes_, std::vector<std::string>{"/bin/sh", "-c", policy_listing}, "",
       [this](const Status& status) {
         denials_ = denials_in(listing_->output());
         const bool is_current = status && listing_->output().contains(version_of(installed_));

@@ -266,11 +266,11 @@ class PolicyPlanner {
     return rules;
   }
 
-  // The members of an ensemble run without a task, also after a boot with no control plane.
+  // Also those without a task here: an ensemble's member needs none, and starts alone after a boot.
   void guard_users() {
     for (const auto& [name, row] : table_.rows()) {
-      if (row.app.labels.contains("synod.ensemble")) {
-        const std::string path = namespace_of("/" + name);
+      if (const std::string path = namespace_of("/" + name);
+          !row.app.ports.empty() && number_of(path) != 0) {
         user_guards_.try_emplace(number_of(path), guard_for(Guard::Kind::user, path,
                                                             rules_of_user({path, ""}, nullptr)));
       }

@@ -97,6 +97,12 @@ TEST_F(PolicyPlanTest, ATaskIsNoNodesProgramBeforeItsNamespaceIsListedOrAfterIts
   EXPECT_EQ(made.users.at({7999, 7999}), made.namespaces.at("/shop"));
 }
 
+TEST_F(PolicyPlanTest, AnEnsemblesUserIsGuardedWithoutATask) {
+  run("shop/zk", "member.1.a");
+  const PolicyPlan made = plan();
+  EXPECT_FALSE(lets_in(made, made.by_user.at({70000, 70000}), "/pay", 31005));
+}
+
 TEST_F(PolicyPlanTest, TheTasksOfOtherMachinesChangeNoRule) {
   run("shop/db", "db.1.a");
   const std::string before = policy_rules(plan(), {});

@@ -40,9 +40,10 @@ struct Denial {
 
   friend auto operator<=>(const Denial&, const Denial&) = default;
 };
-// Prints the version, and the denials of the last five minutes.
+// A shell command that prints the version, and the denials of the last five minutes. One run of
+// nft 1.0.6 finds only one set.
 inline constexpr char policy_listing[] =
-    "list set inet synod_policy version\nlist set inet synod_policy denied\n";
+    "nft list set inet synod_policy version && exec nft list set inet synod_policy denied";
 std::vector<Denial> denials_in(std::string_view listing);
 
 }  // namespace synod::dataplane
