@@ -60,7 +60,12 @@ def it_is_not_restored(rig):
 
 def it_is_not_moved(rig):
     write(rig, 'shop/files', 'one', FILES)
-    said = without_its_disk(rig, 'volume move shop/files h1 --host-paths --yes')
+
+    def move():
+        said = without_its_disk(rig, 'volume move shop/files h1 --host-paths --yes')
+        demand('is under way' not in said, said)  # the backup that has failed is repeated by itself
+        return said
+    said = eventually(move)
     holds(rig, 'shop/files', 'one', FILES)
     has(said, '/srv/disk is not mounted')
 
